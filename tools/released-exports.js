@@ -17,6 +17,20 @@ export const MOVED = [
 
 /** Inner parts of a server that were merged or renamed: the released `module name`, and today's. */
 export const REPLACED = [
+  ['server/proxy/lane Lane', 'server/proxy/client-queue ClientQueue'],
+  ['server/proxy/lane Relay', 'server/proxy/client-queue ProxiedCommand'],
+  ['server/proxy/lane Way', 'server/proxy/leader-connection LeaderConnection'],
+  ['server/proxy/lane laneOf', 'server/proxy/client-queue queueOf'],
+  ['server/proxy/waiting-lanes WaitingLanes', 'server/proxy/client ProxyClient'],
+  ['server/groups/proxy/forward Forward', 'server/proxy/client-queue ProxiedCommand'],
+  ['server/groups/proxy/forward GroupLane', 'server/proxy/client-queue ClientQueue'],
+  ['server/groups/proxy/forward groupLaneOf', 'server/proxy/client-queue queueOf'],
+  ['server/groups/proxy/forward GROUP_GONE', 'server/groups/proxy/policy'],
+  ['server/groups/proxy/forward isGone', 'server/groups/proxy/policy'],
+  ['server/groups/proxy/group-proxy GroupProxy', 'server/proxy/client ProxyClient'],
+  ['server/groups/proxy/recovery resultsOf', 'server/proxy/in-doubt judge'],
+  ['server/groups/proxy/recovery NOT_SENT', 'server/errors'],
+  ['server/groups/proxy/recovery UNKNOWN', 'server/errors NO_REPLY_FROM_GROUP'],
   ['server/dispatch/route HOLD_FOR_SESSION', 'server/session/wait EARLIER_COMMANDS'],
 ];
 
@@ -34,6 +48,8 @@ export const DROPPED = [
     '(reply: Reply) => object',
     "(reply) => ({ kind: 'hold-for-leader', atLeast: 3000, reply })",
   ],
+  ['server/groups/proxy/forward', 'ALL_GROUPS', 'string', "'all-groups'"],
+  ['server/groups/proxy/forward', 'COORDINATOR', 'string', "'coordinator'"],
   ['resp/encoder', 'MEASURED_BYTES', 'number', 'LIMITS.unmeasuredReplyBytes'],
   [
     'server/standalone/all-nodes',

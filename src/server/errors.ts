@@ -23,3 +23,7 @@ export const MEMORY_FULL: ErrorReply = new ErrorReply(
 );
 export const MAX_CLIENTS: ErrorReply = new ErrorReply('ERR max number of clients reached');
 export const NOT_COMMITTED: ErrorReply = new ErrorReply('TIMEOUT not committed yet');
+export const NOT_SENT: ErrorReply = new ErrorReply('NOTLEADER Failed to proxy command');
+export const NO_REPLY_FROM_GROUP: ErrorReply = new ErrorReply(
+  'TIMEOUT no reply from the group that serves the slot',
+);

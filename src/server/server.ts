@@ -147,8 +147,8 @@ export class Server
     this.clients = new Clients((text) => this.complain(text), world, this.clientIdBase);
     this.waiting = new WaitingList(world, this.events);
     this.#output = new Output(world, this.waiting, () => {
-      this.proxy.flush();
-      this.groups.proxy.flush();
+      this.proxy.member.connections.flush();
+      this.groups.links.flush();
       this.proxyLinks.flush();
     });
     this.node = this.#makeNode();

@@ -1,7 +1,7 @@
 import type { LocalCommand } from '../../commands/command.ts';
 import { clientTracking } from '../../commands/connection/client-tracking.ts';
 import type { Shared } from '../node/shared.ts';
-import { laneOf, type Relay } from '../proxy/lane.ts';
+import { type ProxiedCommand, queueOf } from '../proxy/client-queue.ts';
 import type { Session } from '../session/session.ts';
 import type { Wait } from '../session/wait.ts';
 import { awaitsEarlier } from './gates.ts';
@@ -10,8 +10,7 @@ import { awaitsEarlier } from './gates.ts';
 const MAX_WAIT = 250;
 
 export interface CatchUpHost extends Pick<Shared, 'node' | 'clients' | 'events' | 'waiting'> {
-  readonly proxy: { readonly leaderApplied: number };
-  readonly groups: { readonly proxy: { readonly leaderApplied: number } };
+  readonly proxy: { readonly leaderApplied: number; readonly member: object };
 }
 
 /**
@@ -35,10 +34,10 @@ export class CatchUp {
 
   /** The same for any command. `awaitsBlocking`: other clients' blocking commands must be applied too. */
   whileBehind(session: Session, awaitsBlocking = false): Wait | null {
-    const { node, proxy, groups } = this.#host;
+    const { node, proxy } = this.#host;
     const hasJustWaited = session.waiter?.wait.reason === 'catch-up';
     if (node.replica?.isLeader !== false || hasJustWaited) return null;
-    const index = Math.max(proxy.leaderApplied, groups.proxy.leaderApplied);
+    const index = proxy.leaderApplied;
     // Blocking commands have no reply that names their index.
     const blocking = awaitsBlocking ? this.#blocking() : [];
     const isOver = (): boolean =>
@@ -48,10 +47,12 @@ export class CatchUp {
     return { kind: 'wait', reason: 'catch-up', isOver, hasExpired: (waited) => waited >= MAX_WAIT };
   }
 
-  #blocking(): Relay[] {
+  #blocking(): ProxiedCommand[] {
     return [...this.#host.clients.engaged()].flatMap(({ session }) => {
-      const relay = session.lane === null ? null : laneOf(session).blocked;
-      return relay !== null && isUnseen(relay) ? [relay] : [];
+      const command = session.proxied === null ? null : queueOf(session).blocked;
+      return command?.queue.destination === this.#host.proxy.member && isUnseen(command)
+        ? [command]
+        : [];
     });
   }
 }
@@ -61,6 +62,6 @@ function observesWrites(command: LocalCommand): boolean {
 }
 
 /** It is with the leader, and this node has not applied its entry. */
-function isUnseen({ sequence, effect, fate }: Relay): boolean {
-  return sequence !== 0 && effect === 'traced' && fate === 'unseen';
+function isUnseen({ isSent, isTraced, fate }: ProxiedCommand): boolean {
+  return isSent && isTraced && fate === 'unseen';
 }

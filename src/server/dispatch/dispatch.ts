@@ -246,9 +246,6 @@ export class Dispatcher {
       case 'proxy':
         this.#proxy(session, task);
         break;
-      case 'by-slot':
-        this.#proxyBySlot(session, task);
-        break;
       case 'bounce':
         session.remote?.bounce();
         break;
@@ -320,13 +317,6 @@ export class Dispatcher {
     session.enqueueRelayed(pending);
     pending.observed ??= pending.sent ?? encodeArgs(task.args);
     this.#host.proxy.forward(pending, pending.observed);
-  }
-
-  #proxyBySlot(session: Session, task: Task): void {
-    const pending = this.#tasks.pending(session, task);
-    session.enqueueRelayed(pending);
-    pending.observed ??= pending.sent ?? encodeArgs(task.args);
-    this.#host.groups.proxy.forward(pending, pending.observed);
   }
 
   #redirect(session: Session, task: Task): void {

@@ -47,7 +47,7 @@ interface ReadsHost
     Pick<Shared, 'events' | 'config' | 'settings' | 'clients'> {
   readonly facts: Pick<NodeFacts, 'evictor'>;
   readonly proxy: ProxyClient;
-  readonly groups: { readonly proxy: { readonly policy: { isPlain(session: Session): boolean } } };
+  readonly groups: { readonly policy: { isPlain(session: Session): boolean } };
   readonly access: {
     refuseLate(pending: PendingReply, args: Args): ErrorReply | null;
     restricts(pending: PendingReply): boolean;
@@ -185,10 +185,10 @@ export class Reads {
 
   #slotsChanged(replica: Replica): void {
     this.#slots = replica.keyspace.slots;
-    const { proxy } = this.#host.groups;
+    const { policy } = this.#host.groups;
     for (const session of this.#waiting) {
       // In another group a read could overtake its session's writes that are not applied yet.
-      const mayLeave = proxy.policy.isPlain(session) && replica.applied >= session.lastWrite;
+      const mayLeave = policy.isPlain(session) && replica.applied >= session.lastWrite;
       this.#followKeys(replica, session, (read) => mayLeave || read.isFollowerRead);
     }
   }
@@ -429,7 +429,7 @@ export class Reads {
     replica.touch();
     for (const { session } of parked) {
       const mayLeave =
-        session.transport.kind === 'proxy' || this.#host.groups.proxy.policy.isPlain(session);
+        session.transport.kind === 'proxy' || this.#host.groups.policy.isPlain(session);
       this.#followKeys(replica, session, () => mayLeave);
       for (const pending of session.movableReads()) {
         if (pending.barrier !== Number.POSITIVE_INFINITY) continue;

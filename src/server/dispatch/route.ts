@@ -8,7 +8,9 @@ export type Route =
    * do. `close`: the client has hung up.
    */
   | { readonly kind: 'here' | 'follower-read' | 'stale-read' | 'proxy' | 'redirect' | 'close' }
-  /** `by-slot`: proxied to the groups of its slots. `bounce`: back to the node that has proxied it. */
-  | { readonly kind: 'by-slot' | 'bounce' }
+  /** It goes back to the node that has proxied it. */
+  | { readonly kind: 'bounce' }
   | Wait
   | { readonly kind: 'refuse'; readonly reply: Reply };
+
+export const PROXY: Route = { kind: 'proxy' };

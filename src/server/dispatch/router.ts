@@ -20,6 +20,7 @@ import type { ElectionHold } from './election-hold.ts';
 import type { GateFacts } from './gates.ts';
 import type { Reads } from './reads.ts';
 import type { Route } from './route.ts';
+import { PROXY } from './route.ts';
 import { needsAllGroups, refuseQueued, replyOfGuest, routeBySlot } from './slot-routes.ts';
 import type { Task } from './task.ts';
 
@@ -29,7 +30,6 @@ const TRANSFER_ELECTIONS = 2;
 const HERE: Route = { kind: 'here' };
 const STALE_READ: Route = { kind: 'stale-read' };
 const FOLLOWER_READ: Route = { kind: 'follower-read' };
-const PROXY: Route = { kind: 'proxy' };
 const REDIRECT: Route = { kind: 'redirect' };
 const CLOSE: Route = { kind: 'close' };
 
@@ -76,14 +76,14 @@ export class Router {
     const { slots } = replica.keyspace;
     if (slots !== null) {
       const route = routeBySlot(this.#host, replica, slots, session, task);
-      if (route !== null) return route;
+      if (route !== null) return route === PROXY ? this.#bySlot(session) : route;
     } else if (session.isStandalone && needsAllGroups(this.#host, session, task.command))
       return held.forSlotMap(LOADING);
     else if (groups.store.isSharding && replica.isLeader) return held.forSlotMap(NO_LEADER);
     else if (groups.founding.isPending) {
       groups.founding.look(replica);
       if (groups.founding.isPending && replica.isLeader) return held.forSlotMap(NO_LEADER);
-    } else if (session.groupLane?.isIdle === false) return EARLIER_COMMANDS;
+    }
     if (replica.servesReads && (task.isRead || replica.raft.acceptsProposals)) {
       const { replication, settings } = this.#host;
       return (
@@ -94,10 +94,17 @@ export class Router {
     return this.#elsewhere(session, replica, task, mayReadStale);
   }
 
+  /** The proxy keeps the order only among its own commands, so those that run here must have ended. */
+  #bySlot(session: Session): Route {
+    const mustWait =
+      session.proxied?.isIdle === false ? this.#host.proxy.isFullFor(session) : session.pending > 0;
+    return mustWait ? EARLIER_COMMANDS : PROXY;
+  }
+
   #onLeader(session: Session, replica: Replica, { command, args, isRead }: Task): Route {
     const { facts, backpressure, reads } = this.#host;
     // Another leader may still refuse commands of this session, which then must run here first.
-    if (session.lane?.isIdle === false) return EARLIER_COMMANDS;
+    if (session.proxied?.isIdle === false) return EARLIER_COMMANDS;
     if (!isRead) return backpressure.isOn && facts.logRefusal === null ? backpressure.wait : HERE;
     if (replica.raft.acceptsProposals || replica.space.isStuck) return HERE;
     const needsEntry = command.kind !== 'local' && reads.needsTime(command, args, session.db);
@@ -154,7 +161,7 @@ export class Router {
       return false;
     }
     if (isBehind && mayProxy) return false;
-    if (session.watches?.isEmpty === false || session.lane?.isIdle === false) return false;
+    if (session.watches?.isEmpty === false || session.proxied?.isIdle === false) return false;
     // Without the other nodes it can never catch up with its own log.
     return reads.isCaughtUp || !facts.clusterIsHealthy;
   }
@@ -163,7 +170,7 @@ export class Router {
   #readsOnFollower(session: Session, replica: Replica, { command, args, isRead }: Task): boolean {
     const { settings, reads } = this.#host;
     if (!settings.raftFollowerReads || !isRead || command.kind === 'local') return false;
-    if (session.transport.kind !== 'socket' || session.lane?.isIdle === false) return false;
+    if (session.transport.kind !== 'socket' || session.proxied?.isIdle === false) return false;
     if (command.runsOthers === true || command.isOfNode === true) return false;
     if (!command.flags.includes('readonly') || replica.keyspace.level === FIRST_LEVEL) return false;
     if (replica.snapshots.isLoading || replica.readIndexes.isStalled) return false;

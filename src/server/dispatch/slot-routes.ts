@@ -19,12 +19,11 @@ import { keylessScriptRefusal } from '../groups/keyspace/script-calls.ts';
 import type { Node } from '../node/node.ts';
 import { isStandaloneClient } from '../observe/client-modes.ts';
 import type { Session } from '../session/session.ts';
-import { EARLIER_COMMANDS } from '../session/wait.ts';
 import type { ElectionHold } from './election-hold.ts';
 import type { Route } from './route.ts';
+import { PROXY } from './route.ts';
 import type { Task } from './task.ts';
 
-const BY_SLOT: Route = { kind: 'by-slot' };
 const REFUSE_APART: Route = {
   kind: 'refuse',
   reply: new ErrorReply(
@@ -60,16 +59,12 @@ export function routeBySlot(
     const isLacking = replica.servesReads && standingOf(replica.keyspace) !== 'complete';
     return slot === NO_SLOT && isLacking ? { kind: 'refuse', reply: NO_USERS } : BOUNCE;
   }
-  if (session.groupLane?.isIdle === false) {
-    return slot === NO_SLOT || groups.proxy.isFullFor(session) ? EARLIER_COMMANDS : BY_SLOT;
-  }
   if (slot === SEVERAL_SLOTS) {
     // The client's node coordinates it, once it has learned that the group is sharded.
-    if (session.transport.kind === 'proxy') return BOUNCE;
-    return session.pending > 0 ? EARLIER_COMMANDS : BY_SLOT;
+    return session.transport.kind === 'proxy' ? BOUNCE : PROXY;
   }
   if (slot === NO_SLOT) {
-    if (session.isStandalone) return toAllGroups(groups, replica, session, task);
+    if (session.isStandalone) return toAllGroups(groups, replica, task);
     // Its node has yet to learn that the group is sharded.
     const isMisled = isStandaloneClient(session) && policyOf(command) !== null;
     return isMisled && !(slots.servesAll && groups.store.isApart) ? BOUNCE : null;
@@ -77,9 +72,8 @@ export function routeBySlot(
   const isOpen = slots.serves(slot) && !groups.moves.holds(slot);
   // The client's node sends it on to the slot's next group.
   if (session.transport.kind === 'proxy') return isOpen || !replica.servesReads ? null : BOUNCE;
-  if (groups.proxy.policy.isPlain(session)) {
-    if (isOpen && replica.isLeader) return null;
-    return session.pending > 0 ? EARLIER_COMMANDS : BY_SLOT;
+  if (groups.policy.isPlain(session)) {
+    return isOpen && replica.isLeader && session.proxied?.isIdle !== false ? null : PROXY;
   }
   if (slots.holder(slot) !== slots.state.self) {
     // EXEC has this slot only if its commands were queued after ASKING.
@@ -87,8 +81,7 @@ export function routeBySlot(
       command.flags.includes('asking') || [EXEC_READ, EXEC_WRITE].includes(command.name);
     if (groups.shardGroups.admits(slots, session, slot, isAsking))
       return toImporter(replica, session, slot);
-    if (groups.proxy.policy.asksLeader(session, slot))
-      return session.pending > 0 ? EARLIER_COMMANDS : BY_SLOT;
+    if (groups.policy.asksLeader(session, slot)) return PROXY;
     return { kind: 'refuse', reply: redirection(groups, slots, slot, session) };
   }
   return isOpen || !replica.isLeader ? null : held.forSlotMap(MOVE_STALLED);
@@ -115,19 +108,14 @@ function mayDifferInRules({ keyspace, servesReads }: Replica): boolean {
 }
 
 /** Null: the command is not about all keys, or needs no other group. */
-function toAllGroups(
-  groups: Groups,
-  { keyspace }: Replica,
-  session: Session,
-  { command, args }: Task,
-): Route | null {
+function toAllGroups(groups: Groups, { keyspace }: Replica, { command, args }: Task): Route | null {
   const isWhole = (): boolean => keyspace.slots?.servesAll === true;
   if (policyOf(command) === null) {
     const reply = keylessScriptRefusal(keyspace, command, args);
     return reply === null || isWhole() ? null : { kind: 'refuse', reply };
   }
   if (groups.store.isApart) return isWhole() ? null : REFUSE_APART;
-  return session.pending > 0 ? EARLIER_COMMANDS : BY_SLOT;
+  return PROXY;
 }
 
 /** Whether a command on many keys may miss the other groups, if it went the way of an unsharded one. */
@@ -199,8 +187,8 @@ export function refuseQueued(
   const mayStay =
     slot === NO_SLOT ||
     slots.holder(slot) === slots.state.self ||
-    groups.proxy.policy.isPlain(session) ||
-    groups.proxy.policy.asksLeader(session, slot);
+    groups.policy.isPlain(session) ||
+    groups.policy.asksLeader(session, slot);
   return mayStay || groups.shardGroups.admits(slots, session, slot, false)
     ? null
     : redirection(groups, slots, slot, session);

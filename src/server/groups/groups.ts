@@ -26,7 +26,7 @@ import { ShardGroups } from './external/shard-groups.ts';
 import { Founding } from './founding.ts';
 import { Gossip } from './gossip.ts';
 import type { Done, GroupsHost } from './host.ts';
-import { runInAllGroups } from './keyspace/all-groups.ts';
+import { allGroupsDestination } from './keyspace/all-groups.ts';
 import { ChangeSender } from './keyspace/change-sender.ts';
 import { ChangeWatch } from './keyspace/change-watch.ts';
 import { GroupSessions } from './keyspace/group-session.ts';
@@ -35,8 +35,10 @@ import { Intake } from './moves/intake.ts';
 import { Moves } from './moves/moves.ts';
 import { ruleRequest } from './placement/rule-requests.ts';
 import { Suggestions } from './placement/suggestions.ts';
-import { GroupProxy } from './proxy/group-proxy.ts';
+import { GroupLinks } from './proxy/group-links.ts';
 import { InboundLinks } from './proxy/inbound-links.ts';
+import { ForwardingPolicy } from './proxy/policy.ts';
+import { RouteHints } from './proxy/route-hints.ts';
 import { Quarantine } from './quarantine.ts';
 import { Requests } from './requests.ts';
 import { SlotStore } from './slot-store.ts';
@@ -77,7 +79,8 @@ export class Groups implements LocalGroups {
   readonly requests: Requests;
   readonly admin: GroupAdmin;
   readonly discovery: Discovery;
-  readonly proxy: GroupProxy;
+  readonly links: GroupLinks;
+  readonly policy: ForwardingPolicy;
   readonly sessions: GroupSessions;
   readonly crossGroup: Coordinator;
   readonly locks: LockQueue;
@@ -131,22 +134,30 @@ export class Groups implements LocalGroups {
     this.discovery = discovery;
     const parts = { store, founding, calls, requests, waits };
     this.admin = new GroupAdmin(host, { ...parts, moves, discovery });
-    this.proxy = new GroupProxy(host, store, calls);
-    const sessions = new GroupSessions(host, this.proxy);
-    this.sessions = sessions;
-    this.proxy.policy.allGroups = (forward, done) =>
-      runInAllGroups({ host, store, sessions, timeout: calls.timeout }, forward, done);
-    this.crossGroup = new Coordinator(host, this, sessions);
-    this.changes = new ChangeWatch(host, store, this.proxy, () => this.#channels.watchedPorts);
+    const links = new GroupLinks(host, store, calls);
+    this.links = links;
+    this.sessions = new GroupSessions(host, links);
+    this.crossGroup = new Coordinator(host, this, this.sessions);
+    const allGroups = allGroupsDestination({ host, store, sessions: this.sessions }, calls);
+    const hints = new RouteHints(host, store, calls);
+    const policy = new ForwardingPolicy(host, {
+      store,
+      links,
+      hints,
+      allGroups,
+      coordinator: this.crossGroup,
+    });
+    this.policy = policy;
+    this.changes = new ChangeWatch(host, store, links, () => this.#channels.watchedPorts);
     const own = new OwnCommands(host);
     const definitions = new Definitions(host, { store, calls, requests, own });
     this.definitions = definitions;
-    this.#channels = new Channels(host, { store, calls, requests, definitions, proxy: this.proxy });
+    this.#channels = new Channels(host, { store, calls, requests, definitions, policy });
     const shardGroups = new ShardGroups(host, { store, calls, founding, waits, own });
     this.shardGroups = shardGroups;
-    this.migrations = new Migrations(host, { own, shardGroups, definitions, proxy: this.proxy });
+    this.migrations = new Migrations(host, { own, shardGroups, definitions, policy });
     host.replyHook = (pending, reply) =>
-      (pending.isPatient && this.proxy.resumes(pending, reply)) ||
+      (pending.isPatient && policy.resumes(pending, reply)) ||
       (definitions.isComplete && definitions.delays(pending, reply));
     host.events.memberTick.add(() => this.#warnOfCrossSlot());
     host.events.memberTick.add(() => this.suggestions.refill());

@@ -7,6 +7,7 @@ import type { FoundingGuard } from '../node/bootstrap/founding-guard.ts';
 import type { CopyGuard } from '../node/copies/copy-guard.ts';
 import type { Node } from '../node/node.ts';
 import type { Shared } from '../node/shared.ts';
+import type { ProxyClient } from '../proxy/client.ts';
 import type { ProxyLinks } from '../proxy/links.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
 import type { Connection } from '../session/connection.ts';
@@ -39,6 +40,7 @@ export interface GroupsHost extends Shared, OwnSessionHost {
   readonly dispatcher: { readonly pause: { drain(milliseconds: number): void } };
   later(callback: () => void): void;
   readonly reads: { runWaiting(isWanted: (slot: number) => boolean): void };
+  readonly proxy: ProxyClient;
   readonly proxyLinks: ProxyLinks;
   connectionOf(session: Session): Connection | undefined;
   sessionClosed(session: Session): void;

@@ -29,3 +29,8 @@ function reachesMajority({ raft, peers, self }: Replica): boolean {
   const reached = voters.filter(({ id }) => id === self || peers.link(id)?.connected === true);
   return reached.length > voters.length / 2;
 }
+
+/** Milliseconds for which a command waits for the leader of its slot's group, whose election this node cannot see. */
+export function groupHoldTime({ raftElectionHold, raftElectionTimeout }: Settings): number {
+  return raftElectionHold + ELECTION_GRACE * raftElectionTimeout;
+}

@@ -4,7 +4,7 @@ import { FRAME_ALIVE } from '../../replica/links/frame.ts';
 import type { OutcomeListener } from '../../replica/outcomes/outcomes.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { PendingReply } from '../session/session.ts';
-import type { Relay } from './lane.ts';
+import type { ProxiedCommand } from './client-queue.ts';
 
 /** Runs a read on this node's data as it is now, at this time of the log. Undefined: its keys have left. */
 type ReadHere = (pending: PendingReply, body: Buffer, time: UnixMs) => Reply | undefined;
@@ -12,10 +12,10 @@ type ReadHere = (pending: PendingReply, body: Buffer, time: UnixMs) => Reply | u
 /** Notes what this node's own log says about its unanswered commands, in case no leader answers them. */
 export class Fates implements OutcomeListener {
   /** By sequence number, in the order in which they were sent. */
-  readonly #unanswered: SequenceMap<Relay>;
+  readonly #unanswered: SequenceMap<ProxiedCommand>;
   readonly #readHere: ReadHere;
 
-  constructor(unanswered: SequenceMap<Relay>, readHere: ReadHere) {
+  constructor(unanswered: SequenceMap<ProxiedCommand>, readHere: ReadHere) {
     this.#unanswered = unanswered;
     this.#readHere = readHere;
   }
@@ -24,11 +24,11 @@ export class Fates implements OutcomeListener {
   applying(sequence: number, time: UnixMs): void {
     const write = this.#unanswered.get(sequence);
     if (write === undefined) return;
-    const { reads } = write.lane;
+    const { reads } = write.queue;
     for (; reads.first !== undefined; reads.shift()) {
       const read = reads.first;
       if (read.pending.order > write.pending.order) return;
-      if (read.sequence === 0) continue;
+      if (!read.isSent) continue;
       const reply = this.#readHere(read.pending, read.body, time);
       if (reply === undefined) continue;
       read.reply = reply;
@@ -37,24 +37,24 @@ export class Fates implements OutcomeListener {
   }
 
   parked(sequence: number): void {
-    const relay = this.#unanswered.get(sequence);
-    if (relay !== undefined) relay.fate = 'parked';
+    const command = this.#unanswered.get(sequence);
+    if (command !== undefined) command.fate = 'parked';
   }
 
   ended(sequence: number, reply: Reply | undefined): void {
-    const relay = this.#unanswered.get(sequence);
-    if (relay === undefined) return;
+    const command = this.#unanswered.get(sequence);
+    if (command === undefined) return;
     // The link of a waiting client is idle, and only traffic shows whether it still carries replies.
-    if (relay.fate === 'parked') relay.way?.link.sendFrame(FRAME_ALIVE, []);
-    relay.fate = reply === undefined ? 'unknown' : 'ended';
-    relay.reply = reply ?? null;
+    if (command.fate === 'parked') command.queue.connection?.link.sendFrame(FRAME_ALIVE, []);
+    command.fate = reply === undefined ? 'unknown' : 'ended';
+    command.reply = reply ?? null;
   }
 
   skipped(isComplete: boolean): void {
     if (isComplete) return;
-    for (const relay of this.#unanswered.inOrder().values()) {
-      const isFinal = relay.fate === 'ended' && !relay.pending.isPatient;
-      if (relay.effect === 'traced' && !isFinal) relay.fate = 'unknown';
+    for (const command of this.#unanswered.inOrder().values()) {
+      const isFinal = command.fate === 'ended' && !command.pending.isPatient;
+      if (command.isTraced && !isFinal) command.fate = 'unknown';
     }
   }
 }

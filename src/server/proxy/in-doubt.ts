@@ -1,7 +1,8 @@
 import { type LogIndex, NO_TERM, type Term } from '../../base/ids.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { Lane, Relay } from './lane.ts';
+import type { ErrorReply } from '../../resp/reply.ts';
+import type { ClientQueue, ProxiedCommand } from './client-queue.ts';
 
 /**
  * What is to be done about a command whose reply did not come.
@@ -17,11 +18,11 @@ export type Verdict = 'answer' | 'resend' | 'refused' | 'unknown' | 'blocked';
  * The verdicts for one client's unanswered commands, given in their order. `isFenced`: this node has applied
  * every entry that they can ever have.
  */
-function judge(relays: readonly Relay[], isFenced: boolean): Verdict[] {
+export function judge(commands: readonly ProxiedCommand[], isFenced: boolean): Verdict[] {
   let laterWrite: 'none' | 'may-have-run' | 'ran' = 'none';
   const verdicts: Verdict[] = [];
-  for (const { effect, fate, pending } of relays.toReversed()) {
-    if (effect === 'none') {
+  for (const { isWrite, isTraced, fate, pending } of commands.toReversed()) {
+    if (!isWrite) {
       // A message that was not published yet observes nothing.
       const mayRepeat = laterWrite === 'none' || publishes(pending.command);
       if (fate === 'ended') verdicts.push('answer');
@@ -29,7 +30,7 @@ function judge(relays: readonly Relay[], isFenced: boolean): Verdict[] {
     } else if (fate === 'ended' || fate === 'parked') {
       verdicts.push(fate === 'ended' ? 'answer' : 'blocked');
       laterWrite = 'ran';
-    } else if (effect === 'untraced' || fate === 'unknown' || !isFenced) {
+    } else if (!isTraced || fate === 'unknown' || !isFenced) {
       verdicts.push('unknown');
       if (laterWrite === 'none') laterWrite = 'may-have-run';
     } else verdicts.push(laterWrite === 'none' ? 'resend' : 'refused');
@@ -39,23 +40,25 @@ function judge(relays: readonly Relay[], isFenced: boolean): Verdict[] {
 
 /** One client's commands that went to one leader, whose replies will not come. */
 interface Doubt {
-  relays: Relay[];
+  commands: ProxiedCommand[];
   readonly term: Term;
   /** The last entry that one of them can be; Infinity while only a later term can tell. */
   fence: number;
   readonly since: number;
   /** Not given up before this, whatever the hold time. */
   readonly keptUntil: number;
+  /** The reply of those whose outcome stays unknown. */
+  readonly error: ErrorReply;
   /** Only a blocking command is left, whose client was disconnected. */
   isGivenUp: boolean;
 }
 
 interface InDoubtEvents {
-  decided(relay: Relay, verdict: Exclude<Verdict, 'blocked'>, since: number): void;
+  decided(command: ProxiedCommand, verdict: Exclude<Verdict, 'blocked'>, doubt: Doubt): void;
   /** A blocking command has been in doubt for too long. */
-  expired(relay: Relay): void;
-  /** Some of the lane's commands were decided. */
-  changed(lane: Lane): void;
+  expired(command: ProxiedCommand): void;
+  /** Some of the queue's commands were decided. */
+  changed(queue: ClientQueue): void;
   /** Whether commands that have waited since then for a leader are given up. */
   holdHasEnded(since: number): boolean;
 }
@@ -69,7 +72,7 @@ interface InDoubtEvents {
  */
 export class InDoubt {
   readonly #events: InDoubtEvents;
-  readonly #doubts: Map<Lane, Doubt> = new Map();
+  readonly #doubts: Map<ClientQueue, Doubt> = new Map();
 
   constructor(events: InDoubtEvents) {
     this.#events = events;
@@ -81,22 +84,25 @@ export class InDoubt {
 
   get count(): number {
     let count = 0;
-    for (const { relays } of this.#doubts.values()) count += relays.length;
+    for (const { commands } of this.#doubts.values()) count += commands.length;
     return count;
   }
 
-  add(relay: Relay, limits: Pick<Doubt, 'fence' | 'since' | 'keptUntil'>): void {
-    const doubt = this.#doubts.get(relay.lane);
+  add(
+    command: ProxiedCommand,
+    limits: Pick<Doubt, 'fence' | 'since' | 'keptUntil' | 'error'>,
+  ): void {
+    const doubt = this.#doubts.get(command.queue);
     if (doubt === undefined) {
-      this.#doubts.set(relay.lane, {
+      this.#doubts.set(command.queue, {
         ...limits,
-        relays: [relay],
-        term: relay.term,
+        commands: [command],
+        term: command.queue.term,
         isGivenUp: false,
       });
       return;
     }
-    doubt.relays.push(relay);
+    doubt.commands.push(command);
     doubt.fence = Math.max(doubt.fence, limits.fence);
   }
 
@@ -110,48 +116,45 @@ export class InDoubt {
   resolve({ raft, applied, snapshots }: Replica): void {
     if (snapshots.isLoading) return;
     const term = raft.termAt(applied) ?? NO_TERM;
-    for (const [lane, doubt] of this.#doubts) {
+    for (const [queue, doubt] of this.#doubts) {
       const isFenced = term > doubt.term || applied >= doubt.fence;
-      if (isFenced || !doubt.relays.some(isTraced)) this.#decide(lane, doubt, isFenced);
+      if (isFenced || !doubt.commands.some(({ isTraced }) => isTraced))
+        this.#decide(queue, doubt, isFenced);
     }
   }
 
   /** Gives up what has waited for too long. */
   expire(now: number): void {
-    for (const [lane, doubt] of this.#doubts) {
+    for (const [queue, doubt] of this.#doubts) {
       if (doubt.isGivenUp || now < doubt.keptUntil) continue;
       if (!this.#events.holdHasEnded(doubt.since)) continue;
-      this.#decide(lane, doubt, false);
+      this.#decide(queue, doubt, false);
       doubt.isGivenUp = true;
-      for (const relay of doubt.relays) this.#events.expired(relay);
+      for (const command of doubt.commands) this.#events.expired(command);
     }
   }
 
   /** The node stops. */
   close(): void {
-    for (const [lane, doubt] of this.#doubts) {
-      this.#decide(lane, doubt, false);
-      for (const relay of doubt.relays) this.#events.decided(relay, 'unknown', doubt.since);
+    for (const [queue, doubt] of this.#doubts) {
+      this.#decide(queue, doubt, false);
+      for (const command of doubt.commands) this.#events.decided(command, 'unknown', doubt);
     }
     this.#doubts.clear();
   }
 
   /** A blocking command stays until its fence: it may yet take an element, or lose it to a requeue. */
-  #decide(lane: Lane, doubt: Doubt, isFenced: boolean): void {
-    const relays = doubt.relays.sort((a, b) => a.pending.order - b.pending.order);
-    const verdicts = judge(relays, isFenced);
-    doubt.relays = [];
-    for (const [i, relay] of relays.entries()) {
+  #decide(queue: ClientQueue, doubt: Doubt, isFenced: boolean): void {
+    const commands = doubt.commands.sort((a, b) => a.pending.order - b.pending.order);
+    const verdicts = judge(commands, isFenced);
+    doubt.commands = [];
+    for (const [i, command] of commands.entries()) {
       const verdict = verdicts[i] ?? 'unknown';
-      const mayChange = relay.pending.isPatient && isTraced(relay) && relay.fate !== 'unknown';
-      if (verdict === 'blocked' || (mayChange && !isFenced)) doubt.relays.push(relay);
-      else this.#events.decided(relay, verdict, doubt.since);
+      const mayChange = command.pending.isPatient && command.isTraced && command.fate !== 'unknown';
+      if (verdict === 'blocked' || (mayChange && !isFenced)) doubt.commands.push(command);
+      else this.#events.decided(command, verdict, doubt);
     }
-    if (doubt.relays.length === 0) this.#doubts.delete(lane);
-    if (doubt.relays.length < relays.length) this.#events.changed(lane);
+    if (doubt.commands.length === 0) this.#doubts.delete(queue);
+    if (doubt.commands.length < commands.length) this.#events.changed(queue);
   }
-}
-
-function isTraced({ effect }: Relay): boolean {
-  return effect === 'traced';
 }

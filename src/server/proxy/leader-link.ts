@@ -21,7 +21,7 @@ import {
 import { PeerLink, reconnectTime } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { World } from '../../world/world.ts';
-import { Way } from './lane.ts';
+import { LeaderConnection } from './leader-connection.ts';
 import type { ProxyObservation } from './observation.ts';
 import { unpackNumbers } from './protocol.ts';
 
@@ -39,7 +39,7 @@ interface LeaderLinkEvents {
   opened(): void;
   reply(frame: Frame): void;
   /** No more replies come over this connection. */
-  ended(way: Way): void;
+  ended(connection: LeaderConnection): void;
   /** No command of an earlier connection follows this entry in this term. */
   fenced(term: Term, index: LogIndex): void;
 }
@@ -51,9 +51,9 @@ export class LeaderLink {
   readonly #events: LeaderLinkEvents;
   #link: PeerLink | null = null;
   /** Over {@link #link}; null while that is down. */
-  #way: Way | null = null;
+  #current: LeaderConnection | null = null;
   /** Broken, or to a node that no longer leads; some commands sent over them are unanswered. */
-  #oldWays: Way[] = [];
+  #old: LeaderConnection[] = [];
   term: Term = NO_TERM;
   /** Leader of {@link term}; a node refuses commands until it knows that it was elected. */
   #leader: NodeId = NO_NODE;
@@ -67,22 +67,22 @@ export class LeaderLink {
     this.#events = events;
   }
 
-  get way(): Way | null {
-    return this.#way;
+  get current(): LeaderConnection | null {
+    return this.#current;
   }
 
-  /** Whether the node at the end of {@link way} takes commands, as far as is known. */
+  /** Whether the node at the end of {@link current} takes commands, as far as is known. */
   get isOpen(): boolean {
     return this.#leader !== NO_NODE && this.term > this.refusedTerm;
   }
 
   /** Whether the link was just closed for a change of TLS. That is no election, so commands wait. */
   get isReopening(): boolean {
-    return this.#way === null && this.#host.world.clock.monotonic() < this.#reopensUntil;
+    return this.#current === null && this.#host.world.clock.monotonic() < this.#reopensUntil;
   }
 
-  get hasOldWays(): boolean {
-    return this.#oldWays.length > 0;
+  get hasOld(): boolean {
+    return this.#old.length > 0;
   }
 
   /** Follows the leader: a link to it while this node follows, none while it leads. */
@@ -96,7 +96,7 @@ export class LeaderLink {
     if (this.#link === null && leader !== NO_NODE) this.#open(replica, leader);
     if (leader !== NO_NODE || replica.servesReads) {
       // What an earlier leader still finds in a broken connection can never be committed.
-      this.#end((way) => way.isBroken && way.term < term);
+      this.#end((connection) => connection.isBroken && connection.term < term);
     }
   }
 
@@ -106,10 +106,10 @@ export class LeaderLink {
    */
   check(replica: Replica, isIdle: boolean): void {
     const now = this.#host.world.clock.monotonic();
-    this.#end((way) => way.endsAt <= now);
+    this.#end((connection) => connection.endsAt <= now);
     const link = this.#link;
     if (link === null) return;
-    if (this.#way !== null) this.#observation.probe(this.#way);
+    if (this.#current !== null) this.#observation.probe(this.#current);
     // The link of waiting clients is idle, and only traffic shows whether it is lost as well.
     if (!isIdle && this.#leader === NO_NODE) link.sendFrame(FRAME_ALIVE, []);
     link.flush();
@@ -149,29 +149,29 @@ export class LeaderLink {
 
   /** Its node no longer leads, but can still tell what became of the commands sent to it. */
   #leave(link: PeerLink): void {
-    const way = this.#way;
+    const connection = this.#current;
     this.#link = null;
-    this.#way = null;
+    this.#current = null;
     link.flush();
-    if (way === null) link.abort();
-    else this.#retire(way, this.#host.settings.raftElectionTimeout * LEFT_FRACTION);
+    if (connection === null) link.abort();
+    else this.#retire(connection, this.#host.settings.raftElectionTimeout * LEFT_FRACTION);
   }
 
-  #retire(way: Way, timeout: number): void {
-    way.lostAt = this.#host.world.clock.monotonic();
-    way.endsAt = way.lostAt + timeout;
-    this.#oldWays.push(way);
-    this.#observation.lost(way);
+  #retire(connection: LeaderConnection, timeout: number): void {
+    connection.lostAt = this.#host.world.clock.monotonic();
+    connection.endsAt = connection.lostAt + timeout;
+    this.#old.push(connection);
+    this.#observation.lost(connection);
   }
 
   /** The connection has ended, but its node may still find commands in it, until it accepts a new one. */
   #broken(link: PeerLink): void {
-    const way = this.#way;
+    const connection = this.#current;
     if (link !== this.#link) this.#end((old) => old.link === link);
-    else if (way !== null) {
-      this.#way = null;
-      way.isBroken = true;
-      this.#retire(way, this.#host.settings.raftProxyResponseTimeout);
+    else if (connection !== null) {
+      this.#current = null;
+      connection.isBroken = true;
+      this.#retire(connection, this.#host.settings.raftProxyResponseTimeout);
     }
   }
 
@@ -194,24 +194,24 @@ export class LeaderLink {
 
   #heard(link: PeerLink, leaderTime: number): void {
     const now = this.#host.world.clock.monotonic();
-    if (this.#way !== null) {
-      this.#way.heard(leaderTime, now);
+    if (this.#current !== null) {
+      this.#current.heard(leaderTime, now);
       return;
     }
     // To accept this connection the leader has closed the previous one: nothing comes out of that any more.
-    this.#end((way) => way.link === link);
-    this.#way = new Way(link, leaderTime, now);
+    this.#end((connection) => connection.link === link);
+    this.#current = new LeaderConnection(link, leaderTime, now);
     this.#events.opened();
   }
 
-  #end(isOver: (way: Way) => boolean): void {
-    if (this.#oldWays.length === 0) return;
-    const over = this.#oldWays.filter(isOver);
-    this.#oldWays = this.#oldWays.filter((way) => !over.includes(way));
-    for (const way of over) {
+  #end(isOver: (connection: LeaderConnection) => boolean): void {
+    if (this.#old.length === 0) return;
+    const over = this.#old.filter(isOver);
+    this.#old = this.#old.filter((connection) => !over.includes(connection));
+    for (const connection of over) {
       // Its commands may be given up: none may arrive after that.
-      if (way.link !== this.#link) way.link.abort();
-      this.#events.ended(way);
+      if (connection.link !== this.#link) connection.link.abort();
+      this.#events.ended(connection);
     }
   }
 
@@ -221,9 +221,9 @@ export class LeaderLink {
 
   close(): void {
     this.#link?.abort();
-    if (this.#way !== null) this.#retire(this.#way, 0);
+    if (this.#current !== null) this.#retire(this.#current, 0);
     this.#link = null;
-    this.#way = null;
+    this.#current = null;
     this.#end(() => true);
   }
 }

@@ -8,8 +8,9 @@ import type { Observer } from '../observe/observer.ts';
 import type { Tracking } from '../pubsub/tracking.ts';
 import type { Clients } from '../session/clients.ts';
 import { TRACK } from '../session/observation.ts';
+import type { ProxiedCommand } from './client-queue.ts';
 import { unpackEvent } from './events.ts';
-import type { Relay, Way } from './lane.ts';
+import type { LeaderConnection } from './leader-connection.ts';
 import { packNumbers } from './protocol.ts';
 
 /** A slow log threshold that nothing reaches: half an hour. */
@@ -41,23 +42,23 @@ export class ProxyObservation {
   }
 
   /** The command is about to be sent over this connection. */
-  announce(way: Way, relay: Relay): void {
-    const { observation } = relay.pending;
+  announce(connection: LeaderConnection, proxied: ProxiedCommand): void {
+    const { observation } = proxied.pending;
     const isTracked = (observation & TRACK) !== 0;
     if (this.#host.node.level === FIRST_LEVEL) {
-      if (isTracked) this.#trackHere(relay);
+      if (isTracked) this.#trackHere(proxied);
       return;
     }
-    way.hasTracked ||= isTracked;
+    connection.hasTracked ||= isTracked;
     const slowFrom = slowThreshold(this.#host.settings);
-    if (observation === way.observation && slowFrom === way.slowFrom) return;
-    way.observation = observation;
-    way.slowFrom = slowFrom;
-    tell(way);
+    if (observation === connection.observation && slowFrom === connection.slowFrom) return;
+    connection.observation = observation;
+    connection.slowFrom = slowFrom;
+    tell(connection);
   }
 
   /** Level 1 has no events: this node tracks the keys that the command names, from now on. */
-  #trackHere({ pending, body }: Relay): void {
+  #trackHere({ pending, body }: ProxiedCommand): void {
     for (const args of clientCommands(decodeCommand(body))) {
       const command = this.#host.table.resolve(args);
       if (isError(command) || command.kind === 'local') continue;
@@ -67,16 +68,16 @@ export class ProxyObservation {
   }
 
   /** The leader has run the command. */
-  answered({ pending, body }: Relay): void {
+  answered({ pending, body }: ProxiedCommand): void {
     this.#host.pubsub.tracking.hasReadElsewhere(pending, this.#host.table, body);
   }
 
-  /** On the standalone port, proxied reads count in the statistics. Entries do when they are applied. */
-  count({ pending, effect, since }: Relay, hasFailed: boolean): void {
-    if (effect !== 'none') return;
+  /** On the standalone port, proxied commands count in the statistics, unless this node applies them. */
+  count({ pending, sentAt }: ProxiedCommand, hasFailed: boolean): void {
+    if (!pending.session.isStandalone) return;
     this.#host.statistics.observer.ranElsewhere(
       pending.command,
-      this.#host.now() - since,
+      this.#host.now() - sentAt,
       hasFailed,
     );
   }
@@ -96,18 +97,18 @@ export class ProxyObservation {
   }
 
   /** Called periodically. Caches depend on the connection, and only traffic shows that it is dead. */
-  probe(way: Way): void {
-    if (!way.hasTracked || way.link.unansweredSince !== null) return;
-    tell(way);
-    way.link.flush();
+  probe(connection: LeaderConnection): void {
+    if (!connection.hasTracked || connection.link.unansweredSince !== null) return;
+    tell(connection);
+    connection.link.flush();
   }
 
   /** No more invalidations will come over this connection. */
-  lost(way: Way): void {
-    if (way.hasTracked) this.#host.pubsub.tracking.forgetAll();
+  lost(connection: LeaderConnection): void {
+    if (connection.hasTracked) this.#host.pubsub.tracking.forgetAll();
   }
 }
 
-function tell({ link, observation, slowFrom }: Way): void {
+function tell({ link, observation, slowFrom }: LeaderConnection): void {
   link.send([frameHead(FRAME_PROXY_OBSERVE, packNumbers([observation, slowFrom]), 0)]);
 }

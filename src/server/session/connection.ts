@@ -460,7 +460,7 @@ export class Connection implements Transport, SocketEvents {
    */
   #lingers(): boolean {
     const { session } = this;
-    const isForwarding = session.groupLane?.isIdle === false;
+    const isForwarding = session.proxied?.isIdle === false && session.unanswered > 0;
     const isInLine =
       this.#held !== null && (session.pending > 0 || session.waiter?.wait === EARLIER_COMMANDS);
     // What a blocking command has taken here goes back only if the session is known to be gone.

@@ -6,12 +6,6 @@ import type { RemoteClient } from './observation.ts';
 import type { ReplyKind } from './reply-room.ts';
 import type { Waiter } from './wait.ts';
 
-/** The session's commands that another node runs. */
-export interface RelayLane {
-  /** None is under way, and none waits. */
-  readonly isIdle: boolean;
-}
-
 /** What the server notes about a session while its commands and replies are under way. */
 export class FlowState extends ClientState {
   /** Connected beyond `maxclients`: may administrate, or turn out to be a node. */
@@ -43,10 +37,8 @@ export class FlowState extends ClientState {
   hasHungUp = false;
   /** Bytes of what was pushed and waits behind replies: nothing else bounds it. */
   pushed = 0;
-  /** Its commands that another node runs; null until there is one. */
-  lane: RelayLane | null = null;
-  /** The same for commands that go to the group of their slot. */
-  groupLane: RelayLane | null = null;
+  /** Its queue in the proxy; null until it has a proxied command. */
+  proxied: { readonly isIdle: boolean; readonly hasGoneBySlot: boolean } | null = null;
   /** An EXEC that also runs commands here is under way: later commands wait. */
   isExecuting = false;
   /** Set by the waiting list. */

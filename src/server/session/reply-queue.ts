@@ -52,6 +52,11 @@ export class ReplyQueue<T extends Place> {
     return this.#queue.toArray().filter(isRead);
   }
 
+  hasOwnBefore({ order }: T): boolean {
+    const isOwn = (place: T): boolean => isRead(place) || place.state === REPLY_OF_WRITE;
+    return this.#queue.toArray().some((place) => place.order < order && isOwn(place));
+  }
+
   readsAfterLastWrite(): T[] {
     const all = this.#queue.toArray();
     return all.slice(all.findLastIndex(({ state }) => state === REPLY_OF_WRITE) + 1).filter(isRead);

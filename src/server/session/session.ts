@@ -134,6 +134,11 @@ export class Session extends FlowState implements LocalSession {
     return this.#queue.firstRead() !== undefined;
   }
 
+  /** Whether this node has yet to run one of the commands before this one. */
+  runsBefore(pending: PendingReply): boolean {
+    return this.#queue.hasOwnBefore(pending);
+  }
+
   waitingReads(): PendingReply[] {
     return this.#queue.reads();
   }
@@ -211,9 +216,11 @@ export class Session extends FlowState implements LocalSession {
     const first = this.#queue.first;
     const hasNotRun = isVouched
       ? first?.state === REPLY_FROM_ELSEWHERE
-      : this.mayPushEarly && this.lane === null;
+      : this.mayPushEarly && this.proxied === null;
     const isInOrder =
-      this.groupLane === null && this.pushed === 0 && first?.protocol === this.protocol;
+      this.proxied?.hasGoneBySlot !== true &&
+      this.pushed === 0 &&
+      first?.protocol === this.protocol;
     if (hasNotRun && isInOrder) this.#write(reply, this.protocol, 'push');
     else this.push(reply);
   }

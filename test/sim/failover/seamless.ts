@@ -216,9 +216,9 @@ export function seamless(seed, makeCluster = oneGroup, outages = undefined) {
   } catch (error) {
     clients.problems.push(error.stack);
   }
-  const { proxy, groups } = home.server;
-  const resent = proxy.stats.resent + groups.proxy.stats.resent;
-  const recovered = proxy.stats.recovered + groups.proxy.stats.recovered;
+  const { proxy } = home.server;
+  const resent = proxy.stats.resent;
+  const recovered = proxy.stats.recovered;
   const { replies, snapshots, heard } = clients;
   const problems = [...clients.problems, ...cluster.problems];
   return { problems, replies, resent, recovered, snapshots, heard: heard.length };

@@ -135,7 +135,7 @@ t.test('a command that was proxied by its slot outlasts the map and the leader',
   const follower = s.groups[0].nodes.find((node) => node !== leader);
   const popped = sent(s, s.client(follower), 'BLPOP', 'a', 0);
   s.pass(100);
-  t.equal(follower.server.groups.proxy.stats.requests, 1);
+  t.equal(follower.server.proxy.stats.requests, 1);
   t.equal(unshard(s), 'OK');
   leader.crash('kill');
   s.pass(5000);

@@ -28,7 +28,7 @@ interface ChannelParts {
   readonly calls: Calls;
   readonly requests: Requests;
   readonly definitions: { readonly isComplete: boolean };
-  readonly proxy: { readonly policy: { isPlain(session: Session): boolean } };
+  readonly policy: { isPlain(session: Session): boolean };
 }
 
 /** Pub/sub in a sharded cluster: leaders pass messages on, and shard channels belong to their slots. */
@@ -84,7 +84,7 @@ export class Channels {
       );
     pubsub.passOn = ids.length === 0 ? null : (messages) => this.#passOn(messages);
     for (const session of pubsub.subscriptions.sessions()) {
-      if (this.#parts.proxy.policy.isPlain(session)) continue;
+      if (this.#parts.policy.isPlain(session)) continue;
       const names = [...(session.subscriptions?.shard ?? [])];
       const gone = names.filter((name) => view.holder(slotOfKey(name)) !== view.state.self);
       if (gone.length > 0) pubsub.subscriptions.end(session, 'shard', gone);
@@ -153,7 +153,7 @@ export class Channels {
   refusal(session: Session, names: readonly string[]): ErrorReply | null {
     const { view } = this.#parts.store;
     if (view === null) return null;
-    const isServed = this.#host.node.replica !== null && this.#parts.proxy.policy.isPlain(session);
+    const isServed = this.#host.node.replica !== null && this.#parts.policy.isPlain(session);
     if (isServed && session.isStandalone) return null;
     return slotRefusal(view, session, names.map(slotOfKey), isServed);
   }

@@ -18,7 +18,7 @@ import { listIn, textIn } from '../calls/own-commands.ts';
 import type { GroupsHost } from '../host.ts';
 import type { BorrowedSession } from '../keyspace/borrowed-session.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
-import { GROUP_GONE } from '../proxy/forward.ts';
+import { GROUP_GONE } from '../proxy/policy.ts';
 import { Contacts } from './contacts.ts';
 import { ANY_INDEX } from './read-round.ts';
 import { type GroupAnswer, type GroupPart, OWN_READ, type Steps, type Word } from './work.ts';

@@ -8,12 +8,11 @@ import { isError, OK, type Reply } from '../../../resp/reply.ts';
 import { SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { isStandaloneClient } from '../../observe/client-modes.ts';
+import type { ClientQueue, Destination, ProxiedCommand } from '../../proxy/client-queue.ts';
 import type { UnblockWhy } from '../../proxy/protocol.ts';
 import type { Session } from '../../session/session.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
-import type { Coordinating, Forward } from '../proxy/forward.ts';
-import type { GroupProxy } from '../proxy/group-proxy.ts';
 import type { SlotStore } from '../slot-store.ts';
 import { BlockedJob } from './blocked-job.ts';
 import { Caller } from './caller.ts';
@@ -29,13 +28,11 @@ import { operation, type Word } from './work.ts';
 
 export interface CoordinatorParts {
   readonly store: SlotStore;
-  readonly proxy: GroupProxy;
-
   readonly suggestions: { note(keys: readonly KeyName[]): void };
 }
 
 /** Runs the commands of the standalone port that are not confined to one slot: see slots/commit/SPEC.md. */
-export class Coordinator implements Cluster, Coordinating {
+export class Coordinator implements Cluster, Destination {
   readonly #host: GroupsHost;
   readonly #others: CoordinatorParts;
   readonly #parts: JobParts;
@@ -55,7 +52,7 @@ export class Coordinator implements Cluster, Coordinating {
   readonly counters: Counters = { oneGroup: 0, reads: 0, writes: 0, retries: 0, failures: 0 };
 
   constructor(host: GroupsHost, others: CoordinatorParts, sessions: GroupSessions) {
-    const { store, proxy } = others;
+    const { store } = others;
     const caller = new Caller(host, sessions);
     const timeout = (): number => host.settings.raftProxyResponseTimeout;
     this.#host = host;
@@ -74,7 +71,6 @@ export class Coordinator implements Cluster, Coordinating {
     };
     this.#reach = new Reach(host.table);
     this.#signals = new Signals(this.#parts);
-    proxy.policy.coordinator = this;
     host.events.tick.add(() => this.#measure());
   }
 
@@ -126,13 +122,17 @@ export class Coordinator implements Cluster, Coordinating {
     return this.#reach.exceeds(keyspace, command, args, slot) ? SEVERAL_SLOTS : slot;
   }
 
-  start(forward: Forward, done: Done): void {
-    const { pending, body } = forward;
+  accepts({ pending, queue }: ProxiedCommand): boolean {
+    return !pending.isPatient || queue.sent === 0;
+  }
+
+  send(command: ProxiedCommand): void {
+    const { pending, body } = command;
     const { session } = pending;
     this.#lastView = this.view;
     const job: Job = new Job(this.#parts, pending, body, (reply) => {
-      this.#count(job, forward, reply);
-      done(reply);
+      this.#count(job, command, reply);
+      this.#host.proxy.finish(command, reply);
     });
     let pipeline = this.#pipelines.get(session);
     if (pipeline === undefined) {
@@ -157,11 +157,15 @@ export class Coordinator implements Cluster, Coordinating {
     blocked.start();
   };
 
-  unblock(session: Session, why: UnblockWhy): void {
+  unblock({ session }: ClientQueue, why: UnblockWhy): void {
     this.#blocked.get(session)?.unblock(why);
   }
 
-  #count({ plan, pending, transaction }: Job, { since, body }: Forward, reply: Reply): void {
+  #count(
+    { plan, pending, transaction }: Job,
+    { sentAt, body }: ProxiedCommand,
+    reply: Reply,
+  ): void {
     const host = this.#host;
     const found = [...transaction.needs.keys.values()];
     const isSpread = plan.parts.size > 1 || found.some((key) => plan.ownerOf(key) !== plan.home);
@@ -174,7 +178,7 @@ export class Coordinator implements Cluster, Coordinating {
     // This node counts the steps that it runs itself.
     const runsHere = !plan.isRead || host.node.replica?.isLeader === true;
     if (runsHere && plan.parts.get(this.view.state.self)?.steps.length) return;
-    host.statistics.observer.ranElsewhere(pending.command, host.now() - since, isError(reply));
+    host.statistics.observer.ranElsewhere(pending.command, host.now() - sentAt, isError(reply));
   }
 
   /** Locks all slots, and runs `write` in each group that has any, unless `check` fails in one. */

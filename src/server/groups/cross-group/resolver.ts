@@ -5,7 +5,7 @@ import type { Flow } from '../../../slots/commit/calls.ts';
 import type { Decision, Lock } from '../../../slots/commit/ledger.ts';
 import { completeDecision, resolveLock } from '../../../slots/commit/recovery.ts';
 import type { GroupsHost } from '../host.ts';
-import { isGone } from '../proxy/forward.ts';
+import { isGone } from '../proxy/policy.ts';
 import type { SlotStore } from '../slot-store.ts';
 import type { Caller } from './caller.ts';
 

@@ -17,10 +17,10 @@ import {
 } from '../../../slots/ranges.ts';
 import type { EpochRange } from '../../../slots/state.ts';
 import { decodeCommand } from '../../observe/carried.ts';
+import type { Destination, ProxiedCommand } from '../../proxy/client-queue.ts';
 import type { PendingReply } from '../../session/session.ts';
 import { listIn } from '../calls/own-commands.ts';
 import type { Done, GroupsHost } from '../host.ts';
-import type { Forward } from '../proxy/forward.ts';
 import type { SlotStore } from '../slot-store.ts';
 import type { GroupSessions, Step } from './group-session.ts';
 import { type Part, type Policy, policyOf } from './merging.ts';
@@ -41,10 +41,24 @@ export interface AllGroupsParts {
   readonly timeout: number;
 }
 
+/** Takes a client's commands about all keys from the proxy, one at a time. */
+export function allGroupsDestination(
+  parts: Omit<AllGroupsParts, 'timeout'>,
+  calls: Pick<AllGroupsParts, 'timeout'>,
+): Destination {
+  return {
+    accepts: ({ queue }) => queue.sent === 0,
+    send: (command) =>
+      runInAllGroups({ ...parts, timeout: calls.timeout }, command, (reply) =>
+        parts.host.proxy.finish(command, reply),
+      ),
+  };
+}
+
 /** Runs a command about all keys. `done` is never called at once. */
 export function runInAllGroups(
   parts: AllGroupsParts,
-  { pending, body }: Forward,
+  { pending, body }: ProxiedCommand,
   done: Done,
 ): void {
   const { command } = pending;

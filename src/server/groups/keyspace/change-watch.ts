@@ -18,7 +18,7 @@ import {
   FRAME_WATCHING,
 } from '../proxy/frames.ts';
 import type { GroupLink } from '../proxy/group-link.ts';
-import type { GroupProxy, LinkWatcher } from '../proxy/group-proxy.ts';
+import type { GroupLinks, LinkWatcher } from '../proxy/group-links.ts';
 import type { SlotStore } from '../slot-store.ts';
 import { wordsIn } from './change-sender.ts';
 import type { Position } from './recent-messages.ts';
@@ -71,7 +71,7 @@ const isStandalone = (session: Session): boolean => session.isStandalone;
 export class ChangeWatch implements LinkWatcher, RemoteChanges {
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
-  readonly #proxy: GroupProxy;
+  readonly #links: GroupLinks;
   readonly #carried: () => WatchedPorts;
   readonly #groups: Map<string, Watched> = new Map();
   /** Up to where each group's messages have arrived. It outlasts the loading of a snapshot. */
@@ -88,12 +88,12 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   #pause = { from: 0, until: 0 };
   readonly #hasStandalonePort: boolean;
 
-  constructor(host: GroupsHost, store: SlotStore, proxy: GroupProxy, carried: () => WatchedPorts) {
+  constructor(host: GroupsHost, store: SlotStore, links: GroupLinks, carried: () => WatchedPorts) {
     this.#carried = carried;
     this.#host = host;
     this.#servesSince = host.world.clock.monotonic();
     this.#store = store;
-    this.#proxy = proxy;
+    this.#links = links;
     this.#hasStandalonePort = host.settings.raftStandalonePort > 0;
     if (this.#hasStandalonePort) this.#start();
     host.events.started.add(() => {
@@ -104,7 +104,7 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   }
 
   #subscribed(): void {
-    if (this.#proxy.watcher !== null || this.#host.pubsub.subscriptions.isEmpty) return;
+    if (this.#links.watcher !== null || this.#host.pubsub.subscriptions.isEmpty) return;
     this.#servesSince = this.#host.now();
     this.#start();
     this.#refresh();
@@ -112,7 +112,7 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
 
   #start(): void {
     const host = this.#host;
-    this.#proxy.watcher = this;
+    this.#links.watcher = this;
     host.events.tick.add(() => this.#refresh());
     host.events.turnEnded.add(({ keyspace: { slots } }) => {
       if (slots?.state.groups !== this.#seen?.state.groups) this.#refresh();
@@ -181,7 +181,7 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
       inCluster.forget(group);
     }
     for (const group of others) {
-      const link = this.#proxy.linkTo(group);
+      const link = this.#links.linkTo(group);
       const watched = this.#groups.get(group) ?? new Watched();
       this.#groups.set(group, watched);
       watched.heardAt = link.readyAt;

@@ -9,7 +9,7 @@ import { NO_TOUCH } from '../../session/observation.ts';
 import { REPLY_FROM_ELSEWHERE } from '../../session/reply-state.ts';
 import { PendingReply, type Session } from '../../session/session.ts';
 import type { Done, GroupsHost } from '../host.ts';
-import type { GroupProxy } from '../proxy/group-proxy.ts';
+import type { GroupLinks } from '../proxy/group-links.ts';
 import { BorrowedSession } from './borrowed-session.ts';
 
 /** Sessions that are kept for the next command, because each leader has one for each. */
@@ -37,15 +37,15 @@ export interface GroupRequest extends Step {
  */
 export class GroupSessions {
   readonly #host: GroupsHost;
-  readonly #proxy: GroupProxy;
+  readonly #links: GroupLinks;
   readonly #idle: BorrowedSession[] = [];
   readonly #arrived: (() => void)[] = [];
   #isClosed = false;
 
-  constructor(host: GroupsHost, proxy: GroupProxy) {
+  constructor(host: GroupsHost, links: GroupLinks) {
     this.#host = host;
-    this.#proxy = proxy;
-    proxy.afterReply = this.#deliver;
+    this.#links = links;
+    links.afterReplies = this.#deliver;
     host.events.turnEnded.add(this.#deliver);
     host.events.readsConfirmed.add(this.#deliver);
     host.events.closing.add(() => {
@@ -69,7 +69,7 @@ export class GroupSessions {
 
   /** An index that the group has applied. */
   applied(group: string): number {
-    return this.#led(group)?.applied ?? this.#proxy.linkTo(group).applied;
+    return this.#led(group)?.applied ?? this.#links.linkTo(group).applied;
   }
 
   /** This node's replica, if it leads that group. */
@@ -125,7 +125,11 @@ export class GroupSessions {
       },
     };
     session.enqueueRelayed(pending);
-    this.#proxy.forward(pending, body, group, client?.session);
+    this.#host.proxy.forward(pending, body, {
+      isBySlot: true,
+      group,
+      client: client?.session ?? session,
+    });
   }
 
   /** As soon as neither an entry nor a lane is in the middle of a step. */

@@ -13,7 +13,7 @@ import type { OwnCommands } from '../calls/own-commands.ts';
 import { type Definitions, NO_USERS } from '../definitions/definitions.ts';
 import type { ShardGroups } from '../external/shard-groups.ts';
 import type { Done, GroupsHost } from '../host.ts';
-import type { GroupProxy } from '../proxy/group-proxy.ts';
+import type { ForwardingPolicy } from '../proxy/policy.ts';
 import { slotRefusal } from '../slot-refusal.ts';
 import { Migration } from './migration.ts';
 
@@ -27,7 +27,7 @@ const TOO_MANY = new ErrorReply(
 
 interface MigrationParts {
   readonly own: OwnCommands;
-  readonly proxy: GroupProxy;
+  readonly policy: ForwardingPolicy;
   readonly shardGroups: ShardGroups;
   readonly definitions: Definitions;
 }
@@ -104,14 +104,14 @@ export class Migrations implements LocalMigrations {
   }
 
   #refusal(session: Session, keys: readonly string[]): ErrorReply | null {
-    const { definitions, proxy } = this.#parts;
+    const { definitions, policy } = this.#parts;
     const keyspace = this.#host.node.replica?.keyspace;
     if (this.#running.size >= MAX_MIGRATIONS) return TOO_MANY;
     if (keyspace === undefined || keyspace.slots === null || keys.length === 0) return null;
     if (definitions.keepsOut(keyspace, keyspace.slots)) return NO_USERS;
     const view = keyspace.slots;
     const slots = keys.map((key) => view.slotOf(session.db, key));
-    return slotRefusal(view, session, slots, proxy.policy.isPlain(session));
+    return slotRefusal(view, session, slots, policy.isPlain(session));
   }
 
   toImporter(session: LocalSession, options: MigrateOptions, done: Done): void {

@@ -8,7 +8,6 @@ import {
   NO_TERM,
   type Term,
 } from '../../../base/ids.ts';
-import { SequenceMap } from '../../../base/sequence-map.ts';
 import { Connection, NO_TIMEOUT } from '../../../client/connection.ts';
 import { isTransient } from '../../../client/errors.ts';
 import { Locator } from '../../../client/locator.ts';
@@ -28,16 +27,19 @@ import {
 import { FrameWriter } from '../../../replica/links/frame-writer.ts';
 import { readNumbers } from '../../../replica/links/packed-numbers.ts';
 import { FIRST_FOREIGN_NODE } from '../../../replica/outcomes/outcomes.ts';
-import { ErrorReply, isError, SimpleString } from '../../../resp/reply.ts';
+import { EncodedReply, ErrorReply, isError, SimpleString } from '../../../resp/reply.ts';
 import type { Timer } from '../../../world/world.ts';
+import { NO_REPLY_FROM_GROUP } from '../../errors.ts';
+import { groupHoldTime } from '../../node/hold-time.ts';
 import { peerSetup } from '../../node/peer-setup.ts';
+import { type ClientQueue, type ProxiedCommand, queueOf } from '../../proxy/client-queue.ts';
+import { judge } from '../../proxy/in-doubt.ts';
+import { Link } from '../../proxy/link.ts';
 import { NEVER_SLOW, slowThreshold } from '../../proxy/observation.ts';
-import { commandNumbers, type ProxyReplyHead, unpackReplyHead } from '../../proxy/protocol.ts';
+import { commandNumbers, NOT_LEADING, unpackReplyHead } from '../../proxy/protocol.ts';
 import { MEASURE, MONITOR, NO_LOOP, NO_TOUCH, TRACK } from '../../session/observation.ts';
 import type { Calls } from '../calls/calls.ts';
 import type { GroupsHost } from '../host.ts';
-import type { Forward } from './forward.ts';
-import { groupLaneOf } from './forward.ts';
 import { FRAME_OUTCOME, FRAME_READY, FRAME_SETTLED } from './frames.ts';
 
 /** Milliseconds before another node is tried, and after a redirect. */
@@ -49,17 +51,11 @@ const SILENT_ELECTIONS = 1.5;
 const OF_CLIENT: number = TRACK | NO_LOOP | NO_TOUCH | MONITOR | MEASURE;
 const MALFORMED = new ErrorReply('malformed greeting');
 
-/** What a new connection tells of the commands that earlier ones left unanswered. */
-export interface Recovery {
-  /** By sequence number. Empty: it ran, and its reply is lost. */
-  readonly outcomes: ReadonlyMap<number, Buffer>;
-  /** A write without an outcome has not run. */
-  readonly isComplete: boolean;
-}
-
 export interface GroupLinkEvents {
-  ready(link: GroupLink, recovery: Recovery): void;
-  reply(forward: Forward, head: ProxyReplyHead, body: Buffer): void;
+  isOwnGroup(): boolean;
+  ready(link: GroupLink): void;
+  /** The proxy has been given a reply. */
+  replied(): void;
   /** Any other frame. */
   frame(frame: Frame): void;
   /** A connection that was ready has ended. */
@@ -70,7 +66,7 @@ export interface GroupLinkEvents {
  * This node's link to the leader of one group. Its writes name an origin, whose outcomes that group's nodes
  * keep until they are acknowledged. So after a lost connection any leader can tell what has run.
  */
-export class GroupLink {
+export class GroupLink extends Link {
   readonly #host: GroupsHost;
   readonly #calls: Calls;
   readonly #group: string;
@@ -78,10 +74,6 @@ export class GroupLink {
   readonly #events: GroupLinkEvents;
   readonly #node: number;
   readonly #incarnation: number;
-  /** Sent over this connection or an earlier one, by sequence number. */
-  readonly unanswered: SequenceMap<Forward> = new SequenceMap();
-  /** Those sent before this time are blocking commands, which do not expire while the link works. */
-  onlyBlockedBefore: number = Number.NEGATIVE_INFINITY;
   /** What the group had applied when it was last heard. */
   applied = 0;
   isReady = false;
@@ -108,6 +100,7 @@ export class GroupLink {
   #timer: Timer | null = null;
 
   constructor(host: GroupsHost, calls: Calls, group: string, events: GroupLinkEvents) {
+    super();
     this.#host = host;
     this.#calls = calls;
     this.#group = group;
@@ -120,15 +113,26 @@ export class GroupLink {
     this.#connect();
   }
 
-  send(forward: Forward, attempt: number): void {
+  get isToOwnGroup(): boolean {
+    return this.#events.isOwnGroup();
+  }
+
+  protected isOpenFor(): boolean {
+    return this.isReady;
+  }
+
+  protected notify(type: number, numbers: readonly number[]): void {
+    this.tell(type, numbers);
+  }
+
+  send(command: ProxiedCommand): void {
     assert(this.isReady, 'nothing is sent before the outcomes of earlier connections are known');
-    const { pending, body, isWrite } = forward;
+    const { pending, body, isWrite, client, sentAt: now } = command;
     const { user, db, protocol } = pending;
-    const observation = forward.client.isStandalone ? pending.observation & OF_CLIENT : 0;
+    const observation = client.isStandalone ? pending.observation & OF_CLIENT : 0;
     // The leader tracks keys for a session, and names it in what it reports.
-    const session = observation === 0 || forward.client.gone ? pending.session : forward.client;
-    if (session !== pending.session) groupLaneOf(session).groups.add(forward.lane.group);
-    const now = this.#host.now();
+    const session = observation === 0 || client.gone ? pending.session : client;
+    if (session !== pending.session) queueOf(session).destinations.add(this);
     if (user !== this.#user) {
       this.#user = user;
       this.#writer.add(frameHead(FRAME_PROXY_USER, Buffer.from(user, 'latin1'), 0));
@@ -150,7 +154,7 @@ export class GroupLink {
     const head = {
       request,
       session: session.id,
-      attempt,
+      attempt: command.queue.attempt,
       term: this.#term,
       deadline,
       db,
@@ -159,11 +163,9 @@ export class GroupLink {
     };
     this.#writer.head(FRAME_PROXY_COMMAND, commandNumbers(head), body.length);
     this.#writer.add(body);
-    forward.sequence = request;
-    forward.since = now;
-    this.usedAt = now;
-    this.unanswered.set(request, forward);
-    this.#host.touch();
+    command.sequence = request;
+    command.isTraced = isWrite;
+    this.unanswered.set(request, command);
   }
 
   #observe(observation: number): void {
@@ -193,7 +195,57 @@ export class GroupLink {
     if (this.#connection !== null) this.#writer.flush(this.#connection.socket);
   }
 
+  /** This node stops. */
+  abandon(): void {
+    this.close();
+    for (const command of this.unanswered.inOrder().values()) {
+      // Another group runs a write until its deadline. After an error the client would take it for over.
+      const mayStillRun = command.isWrite && !this.isToOwnGroup;
+      this.#host.proxy.decided(this, command, 'unknown', mayStillRun ? null : NO_REPLY_FROM_GROUP);
+    }
+  }
+
+  #expire(now: number): void {
+    const { settings, proxy } = this.#host;
+    // By then the leader would refuse it as late.
+    const timeout = Math.max(groupHoldTime(settings), settings.raftProxyResponseTimeout);
+    for (const command of this.overdue(now, timeout)) {
+      proxy.decided(this, command, 'unknown', NO_REPLY_FROM_GROUP);
+      proxy.advance(command.queue);
+    }
+    if (this.isReady || now - this.readyAt < timeout) return;
+    // A blocking command stays: it may have taken an element, which must be put back.
+    for (const { pending } of this.unanswered.inOrder().values())
+      if (pending.isPatient && !pending.session.gone) pending.session.transport.close();
+  }
+
+  /** Settles what earlier connections left unanswered. If `isComplete`, a write without an outcome has not run. */
+  #recover(isComplete: boolean): void {
+    const { proxy } = this.#host;
+    const byClient = new Map<ClientQueue, ProxiedCommand[]>();
+    for (const [sequence, command] of this.unanswered.inOrder()) {
+      const outcome = this.#outcomes.get(sequence);
+      if (outcome !== undefined) {
+        command.fate = outcome.length > 0 ? 'ended' : 'unknown';
+        command.reply = new EncodedReply(outcome);
+      }
+      command.waitsSince = this.#host.now();
+      if (byClient.get(command.queue)?.push(command) === undefined)
+        byClient.set(command.queue, [command]);
+    }
+    this.#outcomes = new Map();
+    for (const [queue, commands] of byClient) {
+      for (const [i, verdict] of judge(commands, isComplete).entries()) {
+        assert(verdict !== 'blocked', 'a leader ends the waits of earlier connections first');
+        proxy.decided(this, commands[i] as ProxiedCommand, verdict, NO_REPLY_FROM_GROUP);
+      }
+      proxy.advance(queue);
+    }
+    proxy.advanceAll();
+  }
+
   tick(now: number): void {
+    this.#expire(now);
     if (this.#connection === null) return;
     if (this.isReady) this.readyAt = now;
     this.tell(FRAME_ALIVE, []);
@@ -290,9 +342,12 @@ export class GroupLink {
     const { type, header, body } = frame;
     if (type === FRAME_PROXY_REPLY) {
       const head = unpackReplyHead(header);
-      const forward = head === null ? undefined : this.unanswered.get(head.request);
+      const command = head === null ? undefined : this.unanswered.get(head.request);
       this.applied = Math.max(this.applied, head?.applied ?? 0);
-      if (head !== null && forward !== undefined) this.#events.reply(forward, head, body);
+      if (head === null || command === undefined) return;
+      if (head.status === NOT_LEADING) this.renew('it no longer leads');
+      this.#host.proxy.replied(this, command, head, body);
+      this.#events.replied();
       return;
     }
     const [first = 0, applied = 0, droppedUpTo = 0] = readNumbers(header) ?? [];
@@ -306,14 +361,14 @@ export class GroupLink {
     } else if (type === FRAME_OUTCOME && this.unanswered.get(first) !== undefined)
       this.#outcomes.set(first, body);
     else if (type === FRAME_READY) {
-      const recovery = { outcomes: this.#outcomes, isComplete: droppedUpTo <= this.#acknowledged };
-      this.#outcomes = new Map();
+      const isComplete = droppedUpTo <= this.#acknowledged;
       this.#term = asTerm(first);
       this.#acknowledged = asLogIndex(applied);
       this.applied = applied;
       this.isReady = true;
       this.readyAt = this.#host.now();
-      this.#events.ready(this, recovery);
+      this.#events.ready(this);
+      this.#recover(isComplete);
     } else this.#events.frame(frame);
   }
 }

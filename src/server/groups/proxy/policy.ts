@@ -1,27 +1,55 @@
-import { fail } from '../../../base/assert.ts';
 import { NO_NODE } from '../../../base/ids.ts';
+import type { DataCommand } from '../../../commands/command.ts';
+import { CROSS_SLOT, movedTo, NOT_SERVED } from '../../../commands/slots/errors.ts';
 import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
+import { interruptedAt } from '../../../replica/outcomes/interruption.ts';
 import type { Replica } from '../../../replica/replica.ts';
+import type { Args } from '../../../resp/args.ts';
+import { ErrorReply, type Reply } from '../../../resp/reply.ts';
 import { NO_SLOT, SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
+import { groupHoldTime } from '../../node/hold-time.ts';
 import { decodeCommand } from '../../observe/carried.ts';
+import type { SlotRouting } from '../../proxy/client.ts';
+import type { Destination, ProxiedCommand } from '../../proxy/client-queue.ts';
+import { resumedAt } from '../../proxy/resending.ts';
 import type { PendingReply, Session } from '../../session/session.ts';
-import type { Done, GroupsHost } from '../host.ts';
+import type { GroupsHost } from '../host.ts';
 import { policyOf } from '../keyspace/merging.ts';
 import type { SlotStore } from '../slot-store.ts';
-import type { Coordinating, Forward } from './forward.ts';
+import type { GroupLinks } from './group-links.ts';
+import type { RouteHints } from './route-hints.ts';
 
-/** Decides which commands this node forwards to other groups, and by which slot. */
-export class ForwardingPolicy {
-  readonly #host: GroupsHost;
+/** Milliseconds that a command waits for a group before the others are asked where its slot is. */
+const HINT_DELAY = 500;
+
+export const GROUP_GONE: ErrorReply = new ErrorReply('CLUSTERDOWN The group has left the cluster');
+
+type PolicyHost = Pick<GroupsHost, 'node' | 'table' | 'settings' | 'proxy' | 'now'>;
+
+interface PolicyParts {
+  readonly store: SlotStore;
+  readonly links: GroupLinks;
+  readonly hints: RouteHints;
+  /** Runs the commands that are not confined to one slot. */
+  readonly coordinator: Destination & {
+    serves(session: Session): boolean;
+    slotFor(session: Session, command: DataCommand, args: Args, slot: number): number;
+  };
+  /** Runs those for which each group answers for its keys, such as KEYS or DBSIZE. */
+  readonly allGroups: Destination;
+}
+
+/** Decides which proxied commands follow the slot map, and where they go by it. */
+export class ForwardingPolicy implements SlotRouting {
+  readonly #host: PolicyHost;
   readonly #store: SlotStore;
-  coordinator: Coordinating | null = null;
-  /** Runs the commands that {@link isForAllGroups} selects. It never calls `done` at once. */
-  allGroups: (forward: Forward, done: Done) => void = () => fail('all groups can be asked');
+  readonly #parts: PolicyParts;
 
-  constructor(host: GroupsHost, store: SlotStore) {
+  constructor(host: PolicyHost, parts: PolicyParts) {
     this.#host = host;
-    this.#store = store;
+    this.#store = parts.store;
+    this.#parts = parts;
   }
 
   /** Whether the client expects every key at this node, and this node can reach them. */
@@ -33,39 +61,113 @@ export class ForwardingPolicy {
   asksLeader({ transport, tracking }: Session, slot: number): boolean {
     const { view, isApart } = this.#store;
     if (transport.kind !== 'socket' || tracking !== null || isApart) return false;
-    return view?.destination(slot) === undefined && this.followed !== null;
+    return view?.destination(slot) === undefined && this.#followed !== null;
   }
 
   /** This node's replica, while it follows a leader. */
-  get followed(): Replica | null {
+  get #followed(): Replica | null {
     const { replica } = this.#host.node;
     return replica?.isLeader === false && replica.leader !== NO_NODE ? replica : null;
   }
 
-  /** Whether each group answers for its keys, as for KEYS or DBSIZE. The coordinator has its own flushes. */
-  isForAllGroups({ slot, session, command }: PendingReply): boolean {
+  /** The coordinator has its own flushes. */
+  #isForAllGroups({ slot, session, command }: PendingReply): boolean {
     if (slot !== NO_SLOT || !session.isStandalone) return false;
     return policyOf(command) !== null && !this.#store.isApart;
   }
 
-  /** Whether a command that was meant for this group's leader, and has not run, goes by its slot instead. */
   wants(pending: PendingReply, body: Buffer, wasRefused: boolean): boolean {
     const { view, isAwaited } = this.#store;
     if (view === null && !isAwaited) return false;
-    if (pending.slot < 0 || pending.rulesVersion !== view?.rulesVersion)
-      this.findSlot(pending, body, view);
-    if (pending.slot === SEVERAL_SLOTS) return this.coordinator?.serves(pending.session) === true;
-    if (pending.slot === NO_SLOT) return this.isForAllGroups(pending);
+    if (pending.slot === NO_SLOT || wasRefused || pending.rulesVersion !== view?.rulesVersion)
+      this.#findSlot(pending, body, view);
+    if (pending.slot === SEVERAL_SLOTS) return this.#parts.coordinator.serves(pending.session);
+    if (pending.slot === NO_SLOT) return this.#isForAllGroups(pending);
     return wasRefused || this.isPlain(pending.session);
   }
 
+  destinationOf(command: ProxiedCommand): Destination | ErrorReply | null {
+    const { pending, wasRefused } = command;
+    const { coordinator, allGroups } = this.#parts;
+    const view = this.#store.routes;
+    if (view === null) return null;
+    if ((wasRefused || pending.rulesVersion !== view.rulesVersion) && pending.slot >= 0)
+      this.#findSlot(pending, command.body, view);
+    const { slot, session } = pending;
+    if (slot === SEVERAL_SLOTS && coordinator.serves(session)) return coordinator;
+    if (this.#isForAllGroups(pending)) return allGroups;
+    if (slot === SEVERAL_SLOTS && this.#store.view !== null && view.rulesVersion > 0)
+      return CROSS_SLOT;
+    const { self } = view.state;
+    const group = slot < 0 ? (command.group ?? self) : view.destination(slot);
+    if (group === self) return this.#ownLeader(session, self);
+    if (group === undefined) return this.#withoutGroup(command, self);
+    if (!this.isPlain(session)) return movedTo(view, slot, session.isSecure);
+    const link = this.#parts.links.linkTo(group);
+    // Unlike a slot, a group that has left has no successor to wait for.
+    return slot < 0 && !link.isReady && isGone(view, group) ? GROUP_GONE : link;
+  }
+
+  /**
+   * The members' link recovers lost replies from this node's log, so that must advance. This node's own calls
+   * treat all groups alike.
+   */
+  #ownLeader({ transport }: Session, self: string): Destination {
+    const replica = transport.kind === 'own' ? null : this.#followed;
+    const keepsUp = replica !== null && !replica.space.isStuck && !replica.snapshots.isLoading;
+    return keepsUp ? this.#host.proxy.member : this.#parts.links.linkTo(self);
+  }
+
+  /** A follower's map may be old: it calls a slot unserved only once it knows as much as its leader. */
+  #withoutGroup(
+    { refusedAt, pending }: ProxiedCommand,
+    self: string,
+  ): Destination | ErrorReply | null {
+    const replica = this.#followed;
+    if (replica === null) return NOT_SERVED;
+    if (refusedAt === null) return this.#ownLeader(pending.session, self);
+    replica.awaitCommits();
+    return replica.applied < refusedAt ? null : NOT_SERVED;
+  }
+
+  timeoutOf({ waitsSince, group: named, pending: { slot } }: ProxiedCommand): ErrorReply | null {
+    const waited = this.#host.now() - waitsSince;
+    if (waited > HINT_DELAY) this.#parts.hints.refresh();
+    if (waited < groupHoldTime(this.#host.settings)) return null;
+    const group = named ?? this.#store.routes?.destination(slot);
+    const why = this.#parts.links.failureOf(group ?? '') ?? 'it is being moved';
+    const what = named === undefined ? `Hash slot ${slot}` : `Group ${named}`;
+    return new ErrorReply(`CLUSTERDOWN ${what} is not available: ${why}`);
+  }
+
+  /** A command that was blocked on this leader has ended. True: it goes on where its slot is now. */
+  resumes(pending: PendingReply, reply: Reply): boolean {
+    const position = interruptedAt(reply);
+    const { session, sent, isGone } = pending;
+    if (position === null || sent === null || session.remote !== null || isGone) return false;
+    const { view } = this.#store;
+    if (view === null) return false;
+    const hasNewRules = pending.rulesVersion !== view.rulesVersion;
+    const hasLeft = this.wants(pending, sent, true) && !view.serves(pending.slot);
+    if (!hasLeft && !hasNewRules && pending.slot !== SEVERAL_SLOTS) return false;
+    pending.sent = resumedAt(sent, position);
+    pending.header = null;
+    pending.record = null;
+    this.#host.proxy.forward(pending, pending.sent, { isBySlot: true });
+    return true;
+  }
+
   /** Sets the command's slot by the placement rules of `view`. */
-  findSlot(pending: PendingReply, body: Buffer, view: SlotView | null): void {
+  #findSlot(pending: PendingReply, body: Buffer, view: SlotView | null): void {
     const { command, db, session } = pending;
     const args = decodeCommand(body);
     pending.slot = slotOfCommand(this.#host.table, command, args, view, db);
-    if (command.kind !== 'local' && this.coordinator !== null)
-      pending.slot = this.coordinator.slotFor(session, command, args, pending.slot);
+    if (command.kind !== 'local')
+      pending.slot = this.#parts.coordinator.slotFor(session, command, args, pending.slot);
     pending.rulesVersion = view?.rulesVersion ?? 0;
   }
+}
+
+export function isGone(view: SlotView, group: string): boolean {
+  return group !== view.state.self && view.group(group)?.status === 'forgotten';
 }

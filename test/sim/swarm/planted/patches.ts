@@ -14,18 +14,13 @@ function atStart(path: string, name: string, statement: string): Patch {
 }
 
 export const PATCHES: Readonly<Record<string, readonly Patch[]>> = {
-  /** Both proxies answer TIMEOUT for commands in doubt, instead of finding out what has become of them. */
+  /** The proxy answers TIMEOUT for commands in doubt, instead of finding out what has become of them. */
   'proxies-give-up': [
     atStart(
       'server/proxy/client.js',
-      '#decided',
-      "if (!relay.pending.isPatient) verdict = 'unknown';",
+      'decided',
+      "if (!command.pending.isPatient) verdict = 'unknown';",
     ),
-    [
-      'server/groups/proxy/recovery.js',
-      /const outcome = /,
-      'if (!forward.pending.isPatient) return [forward, UNKNOWN]; $&',
-    ],
   ],
   /** An error in place of a large reply is taken for a refusal, although the transaction has committed. */
   'half-commit': [

@@ -1,0 +1,76 @@
+import type { Frame } from '../../../replica/links/frame.ts';
+import type { Calls } from '../calls/calls.ts';
+import type { GroupsHost } from '../host.ts';
+import type { SlotStore } from '../slot-store.ts';
+import { GroupLink } from './group-link.ts';
+
+/** Milliseconds after which an unused link is closed. */
+const IDLE_LINK = 60_000;
+
+/** Hears what happens on the links besides replies. */
+export interface LinkWatcher {
+  /** Ahead of all commands on this connection. */
+  ready(group: string, link: GroupLink): void;
+  frame(group: string, frame: Frame): void;
+  lost(group: string, hasTracked: boolean): void;
+}
+
+/** This node's links to the leaders of the groups, which are open while they are used. */
+export class GroupLinks {
+  readonly #host: GroupsHost;
+  readonly #store: SlotStore;
+  readonly #calls: Calls;
+  readonly #links: Map<string, GroupLink> = new Map();
+  watcher: LinkWatcher | null = null;
+  afterReplies: () => void = () => {};
+
+  constructor(host: GroupsHost, store: SlotStore, calls: Calls) {
+    this.#host = host;
+    this.#store = store;
+    this.#calls = calls;
+    host.events.tick.add(() => this.#tick());
+  }
+
+  /** Opens it if there is none, and keeps it from being closed as idle. */
+  linkTo(group: string): GroupLink {
+    let link = this.#links.get(group);
+    if (link === undefined) {
+      link = new GroupLink(this.#host, this.#calls, group, {
+        isOwnGroup: () => group === this.#store.lastView?.state.self,
+        ready: (ready) => this.watcher?.ready(group, ready),
+        frame: (frame) => this.watcher?.frame(group, frame),
+        lost: (hasTracked) => this.watcher?.lost(group, hasTracked),
+        replied: () => this.afterReplies(),
+      });
+      this.#links.set(group, link);
+    }
+    link.usedAt = this.#host.now();
+    return link;
+  }
+
+  /** Returns why the link to this group is down, if it is. */
+  failureOf(group: string): string | undefined {
+    const link = this.#links.get(group);
+    return link?.isReady === false ? link.failure : undefined;
+  }
+
+  flush(): void {
+    if (this.#links.size > 0) for (const link of this.#links.values()) link.flush();
+  }
+
+  #tick(): void {
+    for (const [group, link] of this.#links) {
+      const now = this.#host.now();
+      link.tick(now);
+      const isTracking = link.hasTracked && this.#host.pubsub.tracking.counts().clients > 0;
+      if (link.unanswered.size > 0 || now - link.usedAt < IDLE_LINK || isTracking) continue;
+      this.#links.delete(group);
+      link.close();
+    }
+  }
+
+  close(): void {
+    for (const link of this.#links.values()) link.abandon();
+    this.#links.clear();
+  }
+}
