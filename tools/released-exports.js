@@ -31,6 +31,9 @@ export const REPLACED = [
   ['server/groups/proxy/recovery resultsOf', 'server/proxy/in-doubt judge'],
   ['server/groups/proxy/recovery NOT_SENT', 'server/errors'],
   ['server/groups/proxy/recovery UNKNOWN', 'server/errors NO_REPLY_FROM_GROUP'],
+  ['server/groups/calls/own-commands OwnCommands', 'server/node/own-commands'],
+  ['server/groups/keyspace/borrowed-session BorrowedSession', 'server/session/own-session OwnSession'],
+  ['server/dispatch/returns ownCommand', 'server/session/internal'],
   ['server/dispatch/route HOLD_FOR_SESSION', 'server/session/wait EARLIER_COMMANDS'],
 ];
 

@@ -38,6 +38,7 @@ import { LocalView } from './local/view.ts';
 import { CopyGuard } from './node/copies/copy-guard.ts';
 import { ServerEvents } from './node/events.ts';
 import { Node } from './node/node.ts';
+import { OwnCommands } from './node/own-commands.ts';
 import { PeerDoor } from './node/peer-door.ts';
 import { TimeAdvance } from './owner/time-advance.ts';
 import { Announcer } from './policy/announcements.ts';
@@ -55,6 +56,7 @@ import { Complaints } from './session/complaints.ts';
 import type { Connection, ConnectionHost } from './session/connection.ts';
 import { Output } from './session/output.ts';
 import type { PortHandler } from './session/port.ts';
+import type { Receiver } from './session/receiver.ts';
 import type { PendingReply, Session, SessionHost, Transport } from './session/session.ts';
 import { lastWait } from './session/wait.ts';
 import { Sessions } from './sessions.ts';
@@ -95,6 +97,7 @@ export class Server
   readonly facts: NodeFacts;
   readonly proxy: ProxyClient;
   readonly groups: Groups;
+  readonly own: OwnCommands;
   readonly demotion: Demotion;
   readonly reads: Reads;
   readonly backpressure: WriteBackpressure;
@@ -158,6 +161,7 @@ export class Server
     this.facts = new NodeFacts(this);
     this.proxy = new ProxyClient(this, new ProxyObservation(this));
     this.groups = new Groups(this);
+    this.own = new OwnCommands(this);
     this.demotion = new Demotion(this);
     this.admin = new Admin(this, this.table);
     this.reads = new Reads(this);
@@ -316,8 +320,8 @@ export class Server
     this.#returns.put(pending, reply);
   }
 
-  dispatchOwn(session: Session, args: Args, receive: (reply: Reply) => void): void {
-    this.dispatcher.runOwn(session, args, receive);
+  dispatchOwn(session: Session, args: Args, receiver: Receiver): void {
+    this.dispatcher.runOwn(session, args, receiver);
   }
 
   replied(pending: PendingReply, bytes: number): void {

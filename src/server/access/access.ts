@@ -24,8 +24,8 @@ import type { World } from '../../world/world.ts';
 import { LOADING } from '../errors.ts';
 import type { ServerEvents } from '../node/events.ts';
 import type { Node } from '../node/node.ts';
+import type { Shared } from '../node/shared.ts';
 import type { Clients } from '../session/clients.ts';
-import type { OwnSessionHost } from '../session/own-session.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { Denials } from './denials.ts';
 import { DirectoryLogins } from './directory-logins.ts';
@@ -47,7 +47,7 @@ const USERS_PATIENCE = 10_000;
 /** In ms: between two checks of a waiting login. */
 const LOGIN_INTERVAL = 10;
 
-interface AccessHost extends OwnSessionHost {
+interface AccessHost extends Pick<Shared, 'own'> {
   readonly config: Config;
   readonly events: ServerEvents;
   readonly logger: Logger;
@@ -91,8 +91,7 @@ export class Access implements LocalUsers {
         return host.node.replica?.keyspace ?? null;
       },
       complain: (text) => host.complain(text),
-      newSession: (transport) => host.newSession(transport),
-      dispatchOwn: (session, args, receive) => host.dispatchOwn(session, args, receive),
+      own: host.own,
     });
     host.events.tick.add(() => this.settle());
     host.events.turnEnded.add(() => this.refresh());

@@ -6,11 +6,10 @@ import type { CommandLookup } from '../../commands/command.ts';
 import type { LoginOutcome, NamedLogin } from '../../commands/local.ts';
 import { parseGroupRoles } from '../../config/formats.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import type { DirectoryAnswer } from '../../world/directory.ts';
 import type { Timer, World } from '../../world/world.ts';
-import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
+import type { Shared } from '../node/shared.ts';
 
 /** How many people the directory is asked about at once, and how many more wait for that. */
 const MAX_QUESTIONS = 8;
@@ -26,7 +25,7 @@ const TOO_MANY = new ErrorReply('ERR too many concurrent LDAP logins, try again'
 const NO_ANSWER = new ErrorReply('ERR LDAP lookup failed, see the log of this node');
 const NOT_WRITTEN = new ErrorReply('TIMEOUT the LDAP user was not replicated in time, try again');
 
-export interface DirectoryHost extends OwnSessionHost {
+export interface DirectoryHost extends Pick<Shared, 'own'> {
   readonly world: Pick<World, 'directory' | 'timers'>;
   readonly settings: LdapSettings;
   readonly table: CommandLookup;
@@ -143,7 +142,7 @@ export class DirectoryLogins {
   #forget(name: string): void {
     const { keyspace, table } = this.#host;
     const isKnown = keyspace !== null && directoryRoles(keyspace, name, table) instanceof Set;
-    if (isKnown) new OwnSession(this.#host, () => {}).run(Args.of([SET_DIRECTORY_USER, name]));
+    if (isKnown) this.#host.own.run([SET_DIRECTORY_USER, name], () => {});
   }
 
   #enter({ name, done }: Login, wanted: readonly string[]): void {
@@ -190,7 +189,7 @@ export class DirectoryLogins {
       else if (isError(reply)) this.#finish(arrival, reply);
       else arrival.isAcknowledged = true;
     };
-    new OwnSession(this.#host, receive).run(Args.of([SET_DIRECTORY_USER, name, ...roles]));
+    this.#host.own.run([SET_DIRECTORY_USER, name, ...roles], receive);
   }
 
   /** The users have changed on this node. */

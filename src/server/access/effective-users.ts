@@ -6,7 +6,7 @@ import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { LOADING } from '../errors.ts';
-import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
+import type { Shared } from '../node/shared.ts';
 import { ConfiguredUsers, type UsersHost } from './configured-users.ts';
 import type { Door } from './door.ts';
 import { LogUsers } from './log-users.ts';
@@ -18,9 +18,8 @@ import { RequiredPassword } from './required-password.ts';
  * committed. Both are worked out on a copy.
  */
 export class EffectiveUsers {
-  readonly #host: UsersHost;
+  readonly #host: UsersHost & Pick<Shared, 'own'>;
   readonly #door: Door;
-  readonly #own: OwnSession;
   readonly #configured: ConfiguredUsers;
   readonly #password: RequiredPassword;
   readonly #none: Keyspace = new Keyspace(1);
@@ -37,10 +36,9 @@ export class EffectiveUsers {
   #mustWait = false;
   #level = 0;
 
-  constructor(host: UsersHost & OwnSessionHost, door: Door) {
+  constructor(host: UsersHost & Pick<Shared, 'own'>, door: Door) {
     this.#host = host;
     this.#door = door;
-    this.#own = new OwnSession(host, (reply) => this.#answered(reply));
     this.#configured = new ConfiguredUsers(host);
     this.#password = new RequiredPassword(host);
     host.config.onChange(() => {
@@ -152,7 +150,7 @@ export class EffectiveUsers {
     if (replica === null || replica.leader === NO_NODE || replica.snapshots.isLoading) return;
     if (replica.isLeader && !replica.servesReads) return;
     this.#sent = this.#pending;
-    this.#own.run(this.#sent);
+    this.#host.own.run(this.#sent, (reply) => this.#answered(reply));
   }
 
   #answered(reply: Reply): void {

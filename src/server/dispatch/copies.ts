@@ -2,13 +2,12 @@ import type { Copies, CopiesWanted } from '../../commands/local.ts';
 import type { Config } from '../../config/config.ts';
 import { isUnsyncedByDefault } from '../../config/owned.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
 import type { Node } from '../node/node.ts';
+import type { Shared } from '../node/shared.ts';
 import type { Replicas } from '../replication/feed/replicas.ts';
 import { decoded } from '../session/decoded.ts';
-import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
 import type { Session } from '../session/session.ts';
 
 /** Milliseconds between two looks, which become rarer while nothing is reached. */
@@ -17,7 +16,7 @@ const MAX_PAUSE = 50;
 
 const UNBLOCKED = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK');
 
-interface CopiesHost extends OwnSessionHost {
+interface CopiesHost extends Pick<Shared, 'own'> {
   readonly world: World;
   readonly config: Config;
   readonly node: Node;
@@ -39,7 +38,6 @@ interface Wait {
  */
 export class CopyWaits {
   readonly #host: CopiesHost;
-  readonly #own: OwnSession;
   #waits: Wait[] = [];
   /** Up to which entry each node has the log, the leader first, as far as this node knows. */
   #stored: readonly number[] = [];
@@ -49,7 +47,6 @@ export class CopyWaits {
 
   constructor(host: CopiesHost) {
     this.#host = host;
-    this.#own = new OwnSession(host, (reply) => this.#answered(reply));
   }
 
   /** What is known without asking. Everything that a client was told is on a majority of the nodes. */
@@ -95,7 +92,7 @@ export class CopyWaits {
       this.#settle(false);
       if (!this.#isAsking && this.#waits.length > 0) {
         this.#isAsking = true;
-        this.#own.run(Args.of(['raft.stored']));
+        this.#host.own.run(['raft.stored'], (reply) => this.#answered(reply));
       }
     }
     this.#rest();

@@ -20,6 +20,7 @@ import { isForeignCommand } from '../../resp/foreign.ts';
 import { ErrorReply, isError, QUEUED, type Reply } from '../../resp/reply.ts';
 import { SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { ServerEvents } from '../node/events.ts';
+import type { OwnCommands } from '../node/own-commands.ts';
 import { redirect } from '../node/redirect.ts';
 import type { AdvancingTime } from '../node/shared.ts';
 import { decodeCommand } from '../observe/carried.ts';
@@ -30,7 +31,8 @@ import { isForLeader } from '../scripts/on-follower.ts';
 import { type PlannerHost, ScriptPlanner } from '../scripts/planner.ts';
 import { drive } from '../search/driver.ts';
 import { Indexer, lacksIndex } from '../search/indexer.ts';
-import { Explicit, Internal } from '../session/internal.ts';
+import { Explicit, Internal, ownCommand } from '../session/internal.ts';
+import type { Receiver } from '../session/receiver.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { NOT_IN_TRANSACTION } from '../session/transaction.ts';
 import { AFTER_EARLIER_COMMANDS, EARLIER_COMMANDS, lastWait, type Wait } from '../session/wait.ts';
@@ -41,7 +43,6 @@ import { allGates, awaitsEarlier, internalGates } from './gates.ts';
 import { Pause } from './pause.ts';
 import { firstKeySlot, lockOf, slotRefusal } from './read-slots.ts';
 import type { Reads } from './reads.ts';
-import { ownCommand } from './returns.ts';
 import { Router, type RouterHost } from './router.ts';
 import { needsAllGroups } from './slot-routes.ts';
 import type { Task } from './task.ts';
@@ -59,6 +60,7 @@ export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
   readonly proxy: ProxyClient;
   readonly facts: NodeFacts;
   readonly demotion: Demotion;
+  readonly own: OwnCommands;
   readonly waiting: WaitingList;
   readonly backpressure: WriteBackpressure;
   readonly access: PlannerHost['access'] &
@@ -124,7 +126,7 @@ export class Dispatcher {
       this.#queue(session, command, args);
     } else if (command.kind === 'local') {
       this.#local(session, command, args);
-    } else if (command.usesIndex === undefined || !drive(this.#host, session, command, args)) {
+    } else {
       this.#data(session, this.#tasks.task(session, command, args, args, null));
     }
   }
@@ -173,10 +175,10 @@ export class Dispatcher {
   }
 
   /** Runs one of this node's own commands, past all gates. */
-  runOwn(session: Session, args: Args, receive: (reply: Reply) => void): void {
+  runOwn(session: Session, args: Args, receiver: Receiver): void {
     const command = this.#host.table.resolveInternal(args);
     assert(!isError(command) && command.kind !== 'local', 'a node knows its own commands');
-    this.#internal(session, ownCommand(command, args, receive), args);
+    this.#internal(session, ownCommand(command, args, receiver), args);
   }
 
   #local(session: Session, command: LocalCommand, args: Args): void {
@@ -245,6 +247,9 @@ export class Dispatcher {
         break;
       case 'proxy':
         this.#proxy(session, task);
+        break;
+      case 'in-batches':
+        drive(this.#host.own, session, task.args);
         break;
       case 'bounce':
         session.remote?.bounce();

@@ -10,9 +10,8 @@ import type { World } from '../../world/world.ts';
 import type { LockQueue } from '../groups/cross-group/lock-queue.ts';
 import type { ServerEvents } from '../node/events.ts';
 import type { Node } from '../node/node.ts';
+import type { Shared } from '../node/shared.ts';
 import { decoded } from '../session/decoded.ts';
-import { Internal } from '../session/internal.ts';
-import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
 import type { PendingReply } from '../session/session.ts';
 
 /** Milliseconds before a refused command is tried again. */
@@ -20,7 +19,7 @@ const RETRY_DELAY = 100;
 /** Beyond this elements are dropped: so many cannot be taken while there is no leader. */
 const MAX_RETURNS = 100_000;
 
-export interface ReturnsHost extends OwnSessionHost {
+export interface ReturnsHost extends Pick<Shared, 'own'> {
   readonly world: World;
   readonly logger: Logger;
   readonly node: Node;
@@ -40,12 +39,10 @@ interface Return {
 export class Returns {
   readonly #host: ReturnsHost;
   readonly #queue: Return[] = [];
-  readonly #own: OwnSession;
   #isRunning = false;
 
   constructor(host: ReturnsHost) {
     this.#host = host;
-    this.#own = new OwnSession(host, (reply) => this.#answered(reply));
     host.events.memberTick.add(({ blocked }) => blocked.endGone());
   }
 
@@ -104,11 +101,10 @@ export class Returns {
     const [first] = this.#queue;
     if (this.#isRunning || first === undefined) return;
     this.#isRunning = true;
-    this.#own.run(first.args, first.db);
+    this.#host.own.run(first.args, (reply) => this.#answered(reply), { db: first.db });
   }
 
-  #answered(reply: Reply): void {
-    const error = decoded(reply);
+  #answered(error: Reply): void {
     const isUnknown = isError(error) && error.text.startsWith('TIMEOUT');
     // The key may have changed its type: then no client waits for these elements any more.
     const isOver = !isError(error) || isUnknown || error.text.startsWith('WRONGTYPE');
@@ -118,26 +114,6 @@ export class Returns {
       this.#next();
     });
   }
-}
-
-/** A command of this node's own, as an {@link Internal}. */
-export function ownCommand(
-  command: Internal['command'],
-  args: Args,
-  receive: (reply: Reply) => void,
-): Internal {
-  return new Internal({
-    command,
-    args,
-    request: command.parse(args),
-    receiver: () => ({
-      receive(reply) {
-        receive(reply);
-        return null;
-      },
-    }),
-    sent: () => {},
-  });
 }
 
 function argsOf(bytes: Buffer): Args {

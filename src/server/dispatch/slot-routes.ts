@@ -51,7 +51,7 @@ export function routeBySlot(
   if (slot === SEVERAL_SLOTS && session.transport.kind === 'proxy' && mayDifferInRules(replica))
     return BOUNCE;
   // A node that replays its log may yet learn that the group has stopped being sharded.
-  if (slot === SEVERAL_SLOTS && !groups.crossGroup.serves(session))
+  if (slot === SEVERAL_SLOTS && !groups.crossGroup.serves(session, command))
     return groups.store.hasCaughtUp ? REFUSE_CROSS_SLOT : held.forSlotMap(CROSS_SLOT);
   if (session.transport.kind !== 'own' && groups.definitions.keepsOut(replica.keyspace, slots)) {
     if (session.transport.kind === 'socket') return held.forSlotMap(NO_USERS);

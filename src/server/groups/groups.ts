@@ -9,7 +9,6 @@ import type { SlotView } from '../../slots/slot-view.ts';
 import type { Alarm } from '../../status/types.ts';
 import type { Session } from '../session/session.ts';
 import { Calls } from './calls/calls.ts';
-import { OwnCommands } from './calls/own-commands.ts';
 import { Channels } from './channels/channels.ts';
 import { Claims } from './claims.ts';
 import { GroupAdmin } from './cluster-admin.ts';
@@ -149,13 +148,12 @@ export class Groups implements LocalGroups {
     });
     this.policy = policy;
     this.changes = new ChangeWatch(host, store, links, () => this.#channels.watchedPorts);
-    const own = new OwnCommands(host);
-    const definitions = new Definitions(host, { store, calls, requests, own });
+    const definitions = new Definitions(host, { store, calls, requests });
     this.definitions = definitions;
     this.#channels = new Channels(host, { store, calls, requests, definitions, policy });
-    const shardGroups = new ShardGroups(host, { store, calls, founding, waits, own });
+    const shardGroups = new ShardGroups(host, { store, calls, founding, waits });
     this.shardGroups = shardGroups;
-    this.migrations = new Migrations(host, { own, shardGroups, definitions, policy });
+    this.migrations = new Migrations(host, { shardGroups, definitions, policy });
     host.replyHook = (pending, reply) =>
       (pending.isPatient && policy.resumes(pending, reply)) ||
       (definitions.isComplete && definitions.delays(pending, reply));

@@ -24,7 +24,6 @@ import type { Access } from '../access/access.ts';
 import { CopyWaits } from '../dispatch/copies.ts';
 import type { Groups } from '../groups/groups.ts';
 import { REDACTED } from '../observe/words.ts';
-import type { OwnSessionHost } from '../session/own-session.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import type { Session } from '../session/session.ts';
 import { lifetimeCounters } from '../status/server-status.ts';
@@ -37,7 +36,7 @@ import { NOT_STOPPED } from './shutdown.ts';
 
 type Parameters = readonly (readonly [name: string, value: string])[];
 
-export interface ViewHost extends InfoSource, OwnSessionHost {
+export interface ViewHost extends InfoSource {
   readonly access: LocalUsers & Pick<Access, 'logInLater' | 'denialCounts'>;
   readonly groups: Groups;
   readonly demotion: { roleChecked(): void };

@@ -9,6 +9,7 @@ import type { WaitReason } from '../session/wait.ts';
 import type { Statistics } from '../statistics.ts';
 import type { ServerEvents } from './events.ts';
 import type { Node } from './node.ts';
+import type { OwnCommands } from './own-commands.ts';
 
 /** How far `advanceTime()` has moved the time: see `owner/time-advance.ts`. */
 export interface AdvancingTime {
@@ -34,6 +35,7 @@ export interface Shared {
   readonly clients: Clients;
   /** Whoever ends a cause of waiting says so here: see `dispatch/waiting.ts`. */
   readonly waiting: { wake(reason: WaitReason): void; count(...reasons: WaitReason[]): number };
+  readonly own: OwnCommands;
   readonly statistics: Statistics;
   readonly runId: string;
   readonly startedAt: MonotonicMs;

@@ -12,14 +12,12 @@ import {
   type OwnerOrder,
   type OwnerReport,
 } from '../../world/service/owner.ts';
-import { OwnCommands } from '../groups/calls/own-commands.ts';
 import { otherGroups } from '../groups/definitions/definitions.ts';
 import type { Replication } from '../replication/replication.ts';
-import type { OwnSessionHost } from '../session/own-session.ts';
 import { accessOf } from './access.ts';
 import { GroupSetup, type GroupSetupHost } from './group-setup.ts';
 
-interface OwnedHost extends GroupSetupHost, OwnSessionHost {
+interface OwnedHost extends GroupSetupHost {
   readonly replication: Replication;
   later(callback: () => void): void;
 }
@@ -120,7 +118,7 @@ class OwnedNode {
     });
     this.#phase = changes.length === 0 ? 'prepared' : 'configuring';
     if (changes.length === 0) return;
-    new OwnCommands(this.#host).run([setSettings.name, ...changes.flat()], 0, () => {
+    this.#host.own.run([setSettings.name, ...changes.flat()], () => {
       // This node may not have applied the entry yet, or its log may be too full to take one.
       this.#host.config.set(changes, { initialized: true });
       this.#phase = 'prepared';

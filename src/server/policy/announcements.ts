@@ -2,9 +2,7 @@ import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { NO_NODE } from '../../base/ids.ts';
 import { type PolicyName, setPolicy, storedPolicy } from '../../commands/policy/stored.ts';
 import type { Settings } from '../../config/settings.ts';
-import { Args } from '../../resp/args.ts';
 import type { Shared } from '../node/shared.ts';
-import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
 
 const RETRY_DELAY = 1000;
 
@@ -35,14 +33,10 @@ function announcement({ replicaAnnounceIp: host, replicaAnnouncePort: port }: Se
 /** Replicates this node's announced address, so that the others know it even while this node is down. */
 export class Announcer {
   readonly #host: Shared;
-  readonly #session: OwnSession;
   #nextAt: number = Number.NEGATIVE_INFINITY;
 
-  constructor(host: Shared & OwnSessionHost) {
+  constructor(host: Shared) {
     this.#host = host;
-    this.#session = new OwnSession(host, () => {
-      this.#nextAt = host.now() + RETRY_DELAY;
-    });
     host.events.memberTick.add(() => this.#check());
   }
 
@@ -57,7 +51,8 @@ export class Announcer {
     const wanted = announcement(settings);
     if (wanted === storedPolicy(replica.keyspace, name)) return;
     this.#nextAt = Number.POSITIVE_INFINITY;
-    this.#session.run(Args.of([setPolicy.name, name, wanted]));
-    this.#host.touch();
+    this.#host.own.run([setPolicy.name, name, wanted], () => {
+      this.#nextAt = this.#host.now() + RETRY_DELAY;
+    });
   }
 }

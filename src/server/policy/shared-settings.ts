@@ -9,10 +9,8 @@ import { type PolicyName, setPolicy, storedPolicy } from '../../commands/policy/
 import type { NameAndValue } from '../../config/config.ts';
 import { quoteWord } from '../../config/words.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { Args } from '../../resp/args.ts';
 import { isError } from '../../resp/reply.ts';
 import type { Shared } from '../node/shared.ts';
-import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
 
 /** Milliseconds that CONFIG SET waits for this node's records. */
 const RECORD_TIMEOUT = 500;
@@ -23,7 +21,7 @@ interface Waiter {
   readonly done: () => void;
 }
 
-interface SharedSettingsHost extends Shared, OwnSessionHost {
+interface SharedSettingsHost extends Shared {
   readonly reads: { readonly isCaughtUp: boolean };
 }
 
@@ -35,7 +33,6 @@ interface SharedSettingsHost extends Shared, OwnSessionHost {
  */
 export class SharedSettings {
   readonly #host: SharedSettingsHost;
-  readonly #session: OwnSession;
   /** By parameter: what was last put into force. A CONFIG SET on the main port holds until that changes. */
   readonly #inForce: Map<string, string> = new Map();
   #settings: readonly StoredSetting[] = [];
@@ -51,10 +48,6 @@ export class SharedSettings {
 
   constructor(host: SharedSettingsHost) {
     this.#host = host;
-    this.#session = new OwnSession(host, (reply) => {
-      this.#isRecording = false;
-      if (isError(reply)) this.#isUrgent = false;
-    });
     host.events.turnEnded.add((replica) => {
       this.#refresh(replica);
       if (this.#isUrgent && this.#hasCaughtUp) this.#record(replica);
@@ -148,8 +141,10 @@ export class SharedSettings {
     this.#isRecording = true;
     this.#sent.set(setting.name, setting.version);
     const name = recordName(replica.self, setting.name);
-    this.#session.run(Args.of([setPolicy.name, name, this.#recordOf(setting)]));
-    this.#host.touch();
+    this.#host.own.run([setPolicy.name, name, this.#recordOf(setting)], (reply) => {
+      this.#isRecording = false;
+      if (isError(reply)) this.#isUrgent = false;
+    });
   }
 
   #report({ name, value }: StoredSetting, isEdited: boolean): void {

@@ -1,81 +1,39 @@
-import type { DataCommand } from '../../commands/command.ts';
+import type { Command } from '../../commands/command.ts';
 import { dropBatch, dropCheck, ftDropIndex } from '../../commands/search/definition-commands.ts';
-import { Args } from '../../resp/args.ts';
+import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, ProtocolReply, type Reply } from '../../resp/reply.ts';
 import { listIn, textIn } from '../groups/calls/own-commands.ts';
-import type { Groups } from '../groups/groups.ts';
-import type { Done } from '../groups/host.ts';
-import type { Identity } from '../groups/keyspace/borrowed-session.ts';
-import { decoded } from '../session/decoded.ts';
+import type { OwnCommands } from '../node/own-commands.ts';
 import { LoginReceiver } from '../session/internal.ts';
+import type { Identity } from '../session/own-session.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import { PendingReply, type Session } from '../session/session.ts';
-import { EARLIER_COMMANDS, type Wait } from '../session/wait.ts';
 
 /** Documents that one entry deletes. */
 const BATCH_KEYS = 500;
 
-interface DriverHost {
-  readonly groups: Pick<Groups, 'sessions' | 'store'>;
-  readonly waiting: { hold(session: Session, args: Args, wait: Wait): boolean };
-  later(work: () => void): void;
-}
-
 /** Yields commands, gets their replies, and returns the client's. */
 type Flow = Generator<readonly [Identity, readonly string[]], Reply, Reply>;
 
-/**
- * Takes the two commands that the client's node runs through a session of its own: FT.DROPINDEX DD, and a
- * search on the main port of a sharded cluster, where cluster clients expect any node to ask all groups.
- * False: the command is neither.
- */
-export function drive(
-  host: DriverHost,
-  session: Session,
-  command: DataCommand,
-  args: Args,
-): boolean {
-  if (session.transport.kind !== 'socket') return false;
-  const { view, isApart } = host.groups.store;
-  const drops = command.name === ftDropIndex.name && args.count === 3 && args.is(2, 'DD');
-  const spreads =
-    command.usesIndex === 'contents' && !session.isStandalone && view !== null && !isApart;
-  if (!drops && !spreads) return false;
-  if (session.pending > 0) {
-    host.waiting.hold(session, args, EARLIER_COMMANDS);
-    return true;
-  }
+/** FT.DROPINDEX DD may delete more documents than one entry can. */
+export function dropsDocuments({ name }: Command, args: Args): boolean {
+  return name === ftDropIndex.name && args.count === 3 && args.is(2, 'DD');
+}
+
+/** Runs that command as a series of this node's own. The client's earlier commands are answered. */
+export function drive(own: OwnCommands, session: Session, args: Args): void {
   const { name, user, isNode, protocol } = session;
-  const client = { name, user, isNode, protocol, db: 0 };
   const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE);
   session.enqueue(pending);
   // The connection's later commands wait, as they do for a login.
   pending.receiver = new LoginReceiver(session);
-  const flow = drops ? dropInBatches(client, args.string(1)) : once(client, args.strings());
-  run(host, flow, (reply) => session.finish(pending, reply));
-  return true;
-}
-
-function run(host: DriverHost, flow: Flow, done: Done): void {
-  const borrowed = host.groups.sessions.borrow();
+  const flow = dropInBatches({ name, user, isNode, protocol, db: 0 }, args.string(1));
   const resume = (reply: Reply): void => {
     const next = flow.next(reply);
-    if (next.done) {
-      host.groups.sessions.giveBack(borrowed);
-      done(next.value);
-      return;
-    }
-    const [identity, words] = next.value;
-    borrowed.dispatch(Args.of(words), identity, (encoded) => {
-      const answer = decoded(encoded);
-      host.later(() => resume(answer));
-    });
+    if (next.done) session.finish(pending, next.value);
+    else own.run(next.value[1], resume, next.value[0]);
   };
   resume(null);
-}
-
-function* once(client: Identity, words: readonly string[]): Flow {
-  return yield [client, words];
 }
 
 /** The index goes last, so the command can be repeated if it is interrupted. */

@@ -97,6 +97,12 @@ export class Internal extends Deferred {
   }
 }
 
+/** A command of this node's own, as an {@link Internal}. */
+export function ownCommand(command: DataCommand, args: Args, receiver: Receiver): Internal {
+  const request = command.parse(args);
+  return new Internal({ command, args, request, receiver: () => receiver, sent: () => {} });
+}
+
 /** `RAFT <cmd>` was read: `<cmd>` is dispatched next. */
 export class Explicit extends Deferred {
   readonly args: Args;

@@ -1,43 +1,50 @@
+import { Queue } from '../../base/queue.ts';
 import type { Args } from '../../resp/args.ts';
-import type { Reply } from '../../resp/reply.ts';
+import type { Receiver } from './receiver.ts';
 import type { Session, Transport } from './session.ts';
 
 export interface OwnSessionHost {
   newSession(transport: Transport): Session;
   /** Runs one of this node's own commands, past all gates. */
-  dispatchOwn(session: Session, args: Args, receive: (reply: Reply) => void): void;
+  dispatchOwn(session: Session, args: Args, receiver: Receiver): void;
 }
 
-/** Sends this node's own commands where those of clients go, one at a time. */
+/** Whose command it is, as far as its entry and its reply depend on that. */
+export type Identity = Pick<Session, 'name' | 'user' | 'isNode' | 'db' | 'protocol'>;
+
+/** A session without a connection, whose commands keep their order. */
 export class OwnSession implements Transport {
   readonly kind = 'own';
+  readonly session: Session;
+  /** Its commands go to this node's dispatcher, not over a link. Undefined: it has sent none yet. */
+  isLocal: boolean | undefined;
   readonly #host: OwnSessionHost;
-  readonly #receive: (reply: Reply) => void;
-  #session: Session | null = null;
-  #held: Args | null = null;
+  /** Not dispatched yet. The window of the client's pipeline bounds them. */
+  readonly #queue = new Queue<{ args: Args; identity: Identity; receiver: Receiver }>();
+  #isHeld = false;
 
-  constructor(host: OwnSessionHost, receive: (reply: Reply) => void) {
+  constructor(host: OwnSessionHost) {
     this.#host = host;
-    this.#receive = receive;
+    this.session = host.newSession(this);
   }
 
-  run(args: Args, db = 0): void {
-    this.#session ??= this.#host.newSession(this);
-    this.#session.isNode = true;
-    this.#session.db = db;
-    this.#session.commands++;
-    this.#host.dispatchOwn(this.#session, args, this.#receive);
+  dispatch(args: Args, identity: Identity, receiver: Receiver): void {
+    this.#queue.push({ args, identity, receiver });
+    if (!this.#isHeld) this.release();
   }
 
-  hold(args: Args): void {
-    this.#held = args.copy();
+  hold(): void {
+    this.#isHeld = true;
   }
 
   release(): void {
-    const args = this.#held;
-    this.#held = null;
-    if (args !== null && this.#session !== null)
-      this.#host.dispatchOwn(this.#session, args, this.#receive);
+    this.#isHeld = false;
+    for (let next = this.#queue.first; next !== undefined; next = this.#queue.first) {
+      this.#host.dispatchOwn(Object.assign(this.session, next.identity), next.args, next.receiver);
+      if (this.#isHeld) return;
+      this.#queue.shift();
+      this.session.commands++;
+    }
   }
 
   flush(session: Session): void {

@@ -5,7 +5,6 @@ import { sharesMainPort } from '../../config/address.ts';
 import { type NameAndValue, setFailed } from '../../config/config.ts';
 import { ErrorReply, isError, OK } from '../../resp/reply.ts';
 import { LOADING } from '../errors.ts';
-import { OwnCommands } from '../groups/calls/own-commands.ts';
 import type { Done, GroupsHost } from '../groups/host.ts';
 import type { SharedSettings } from '../policy/shared-settings.ts';
 import type { AllNodes } from './all-nodes.ts';
@@ -33,12 +32,10 @@ export interface ConfigSetHost extends GroupsHost {
 export class ConfigSet {
   readonly #host: ConfigSetHost;
   readonly #nodes: AllNodes;
-  readonly #own: OwnCommands;
 
   constructor(host: ConfigSetHost, nodes: AllNodes) {
     this.#host = host;
     this.#nodes = nodes;
-    this.#own = new OwnCommands(host);
   }
 
   run(given: readonly NameAndValue[]): ErrorReply | Postponed | null {
@@ -83,7 +80,7 @@ export class ConfigSet {
   #store(changes: readonly NameAndValue[], deadline: number, done: Done): void {
     const { node, world } = this.#host;
     if ((node.replica?.keyspace.level ?? 0) > SECOND_LEVEL)
-      this.#own.run([setSettings.name, ...changes.flat()], 0, done);
+      this.#host.own.run([setSettings.name, ...changes.flat()], done);
     else if (this.#host.now() < deadline)
       world.timers.after(LEVEL_POLL, () => this.#store(changes, deadline, done));
     else done(node.replica === null || node.isLevelBehind ? LOADING : NEEDS_LEVEL_3);

@@ -5,7 +5,6 @@ import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type ContextHost, LocalServices, ServerContext } from '../local/context.ts';
 import type { ViewHost } from '../local/view.ts';
-import { OwnSession } from '../session/own-session.ts';
 import type { CommandContext, PortHandler } from '../session/port.ts';
 import type { Session } from '../session/session.ts';
 import { AllNodes } from './all-nodes.ts';
@@ -63,7 +62,7 @@ export class StandalonePort implements PortHandler {
   #runHere(args: Args, names: Pick<ReadonlySet<string>, 'has'>): Reply | Postponed | undefined {
     const command = this.#host.table.resolve(args);
     if (isError(command) || !names.has(command.name)) return undefined;
-    this.#absent ??= this.#host.newSession(new OwnSession(this.#host, () => {}));
+    this.#absent ??= this.#host.own.borrow().session;
     return arityError(command, args) ?? this.#services.runQueued(this.#absent, { command, args });
   }
 

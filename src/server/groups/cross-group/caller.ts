@@ -13,10 +13,10 @@ import { encodeCommand } from '../../../resp/command-encoder.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import type { Call, Status } from '../../../slots/commit/calls.ts';
 import { decoded } from '../../session/decoded.ts';
+import type { OwnSession } from '../../session/own-session.ts';
 import type { PendingReply } from '../../session/session.ts';
 import { listIn, textIn } from '../calls/own-commands.ts';
 import type { GroupsHost } from '../host.ts';
-import type { BorrowedSession } from '../keyspace/borrowed-session.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
 import { GROUP_GONE } from '../proxy/policy.ts';
 import { Contacts } from './contacts.ts';
@@ -100,7 +100,7 @@ export class Caller {
     call: Call<GroupPart>,
     principal: Principal,
     done: (answer: GroupAnswer) => void,
-    chain?: BorrowedSession,
+    chain?: OwnSession,
   ): void {
     const { group } = call;
     if (call.kind === 'forget') {

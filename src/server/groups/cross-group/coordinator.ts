@@ -1,6 +1,6 @@
 import { assert, fail } from '../../../base/assert.ts';
 import { SECOND_LEVEL } from '../../../base/feature-level.ts';
-import type { DataCommand } from '../../../commands/command.ts';
+import type { Command, DataCommand } from '../../../commands/command.ts';
 import type { CommandTable } from '../../../commands/command-table.ts';
 import type { KeyName } from '../../../commands/cross-group/format.ts';
 import type { Args } from '../../../resp/args.ts';
@@ -107,15 +107,19 @@ export class Coordinator implements Cluster, Destination {
   }
 
   /** Whether the session's commands may cross slots. A follower's client counts as it does there. */
-  serves(session: Session): boolean {
-    if (!isStandaloneClient(session) && session.transport.kind !== 'own') return false;
+  serves(session: Session, command?: Command): boolean {
+    const { kind } = session.transport;
+    // Cluster clients expect any node to search all groups.
+    const isSearch =
+      kind === 'socket' && command?.kind === 'read' && command.usesIndex === 'contents';
+    if (!isStandaloneClient(session) && kind !== 'own' && !isSearch) return false;
     const { store } = this.#others;
     return (this.#host.node.level > SECOND_LEVEL || store.isAwaited) && !store.isApart;
   }
 
   /** `slot`, or {@link SEVERAL_SLOTS} if the command is for the coordinator although it names only one. */
   slotFor(session: Session, command: DataCommand, args: Args, slot: number): number {
-    if (isPlain(command) || slot === SEVERAL_SLOTS || !this.serves(session)) return slot;
+    if (isPlain(command) || slot === SEVERAL_SLOTS || !this.serves(session, command)) return slot;
     if (command.usesIndex === 'contents') return SEVERAL_SLOTS;
     const keyspace = this.#host.node.replica?.keyspace;
     if (keyspace === undefined || session.transport.kind === 'own') return slot;

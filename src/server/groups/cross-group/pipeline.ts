@@ -1,8 +1,8 @@
 import { assert } from '../../../base/assert.ts';
 import { Queue } from '../../../base/queue.ts';
 import { ErrorReply, type Reply } from '../../../resp/reply.ts';
+import type { OwnSession } from '../../session/own-session.ts';
 import type { Done } from '../host.ts';
-import type { BorrowedSession } from '../keyspace/borrowed-session.ts';
 import type { Job, JobParts } from './job.ts';
 import type { GroupAnswer, GroupPart } from './work.ts';
 
@@ -15,7 +15,7 @@ interface Chain {
   readonly group: string;
   readonly id: string;
   readonly since: number;
-  readonly session: BorrowedSession;
+  readonly session: OwnSession;
   /** Its commands, in order, with their answers once these have come. */
   readonly sent: Queue<{ readonly job: Job; answer: GroupAnswer | null }>;
   /** Those that have not run. */
@@ -76,13 +76,13 @@ export class Pipeline {
   }
 
   #send(job: Job): void {
-    const { cluster, sessions, caller } = this.#parts;
+    const { cluster, host, caller } = this.#parts;
     const group = job.plan.home;
     this.#chain ??= {
       group,
       id: cluster.newId(),
       since: cluster.applied(group),
-      session: sessions.borrow(),
+      session: host.own.borrow(),
       sent: new Queue(),
       returned: [],
     };
@@ -107,7 +107,7 @@ export class Pipeline {
     if (chain.sent.length === 0) {
       assert(this.#chain === chain, 'a connection has one chain at a time');
       this.#chain = null;
-      this.#parts.sessions.giveBack(chain.session);
+      this.#parts.host.own.giveBack(chain.session);
       this.#repeated.push(...chain.returned.reverse());
     }
     this.#advance();

@@ -23,7 +23,6 @@ import { type GroupRecord, heldBy, type SlotState } from '../../../slots/state.t
 import { whenAllKnow } from '../../access/news.ts';
 import type { PendingReply } from '../../session/session.ts';
 import type { Calls } from '../calls/calls.ts';
-import type { OwnCommands } from '../calls/own-commands.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import { LEADER_CHANGED } from '../own-proposal.ts';
 import type { Requests } from '../requests.ts';
@@ -44,7 +43,6 @@ interface DefinitionParts {
   readonly store: SlotStore;
   readonly calls: Calls;
   readonly requests: Requests;
-  readonly own: OwnCommands;
 }
 
 /** The reply to the change at `index`. */
@@ -178,7 +176,7 @@ export class Definitions {
   #propose(action: 'complete' | 'prune'): void {
     if (this.#isProposing) return;
     this.#isProposing = true;
-    this.#parts.own.run([DEFINITIONS, action], 0, () => {
+    this.#host.own.run([DEFINITIONS, action], () => {
       this.#isProposing = false;
     });
   }
@@ -214,7 +212,7 @@ export class Definitions {
       (one) => existsAt(keyspace.level, one.item) && isNews(keyspace, one),
     );
     if (news.length === 0 && (action === 'merge' || this.isComplete)) answer(OK);
-    else this.#parts.own.run([DEFINITIONS, action, ...wordsOfDefinitions(news)], 0, answer);
+    else this.#host.own.run([DEFINITIONS, action, ...wordsOfDefinitions(news)], answer);
   }
 
   /** True: the entry being applied has changed a definition, and is answered once all groups have it. */

@@ -7,7 +7,7 @@ import type { MigrateOptions } from '../../../commands/migrate/local-migrations.
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, OK } from '../../../resp/reply.ts';
 import { peerSetup } from '../../node/peer-setup.ts';
-import { listIn, type OwnCommands, textIn } from '../calls/own-commands.ts';
+import { listIn, textIn } from '../calls/own-commands.ts';
 import type { Done, GroupsHost } from '../host.ts';
 
 /** Election timeouts for which the importing group may be silent. */
@@ -23,13 +23,11 @@ const DROPPED = new ErrorReply(
 /** MIGRATE in a migrating slot: locks keys, imports them, deletes them. After a failure they stay locked. */
 export class KeyExport {
   readonly #host: GroupsHost;
-  readonly #own: OwnCommands;
   #isBusy = false;
   #connection: Connection | null = null;
 
-  constructor(host: GroupsHost, own: OwnCommands) {
+  constructor(host: GroupsHost) {
     this.#host = host;
-    this.#own = own;
     host.events.closing.add(() => this.#connection?.close());
   }
 
@@ -44,7 +42,7 @@ export class KeyExport {
       answer(reply);
     };
     const { term } = leader.raft;
-    this.#own.run([LOCK_KEYS, ...keys], db, (locked) => {
+    const send: Done = (locked) => {
       const [index, group, session, ...rest] = listIn(locked);
       if (rest.length === 0) {
         done(isError(locked) ? locked : 'OK');
@@ -57,7 +55,8 @@ export class KeyExport {
         if (isError(reply)) done(reply);
         else this.#unlock([String(index), ...pairs.filter((_, i) => i % 2 === 0)], db, done);
       });
-    });
+    };
+    this.#host.own.run([LOCK_KEYS, ...keys], send, { db });
   }
 
   /** Goes on to the next node while it is sure that none has imported anything. */
@@ -88,12 +87,12 @@ export class KeyExport {
   }
 
   #unlock(words: readonly string[], db: number, done: Done): void {
-    this.#own.run([UNLOCK_KEYS, ...words], db, (reply) =>
+    const answer: Done = (reply) =>
       done(
         isError(reply)
           ? new ErrorReply(`ERR Unable to unlock/delete migrated keys, try again (${reply.text})`)
           : OK,
-      ),
-    );
+      );
+    this.#host.own.run([UNLOCK_KEYS, ...words], answer, { db });
   }
 }

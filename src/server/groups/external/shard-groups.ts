@@ -28,7 +28,7 @@ import { JOINING, LOADING, NO_CLUSTER, NO_LEADER } from '../../errors.ts';
 import { redirect } from '../../node/redirect.ts';
 import type { Session } from '../../session/session.ts';
 import type { Calls } from '../calls/calls.ts';
-import { listIn, type OwnCommands, textIn } from '../calls/own-commands.ts';
+import { listIn, textIn } from '../calls/own-commands.ts';
 import type { Founding } from '../founding.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import { ownNodes } from '../own-record.ts';
@@ -50,7 +50,6 @@ interface ShardGroupParts {
   readonly calls: Calls;
   readonly founding: Founding;
   readonly waits: Waits;
-  readonly own: OwnCommands;
 }
 
 /** RedisRaft's sharding interface: RAFT.SHARDGROUP, and ASKING and MIGRATE for an orchestrator's map. */
@@ -64,7 +63,7 @@ export class ShardGroups implements LocalShardGroups {
   constructor(host: GroupsHost, parts: ShardGroupParts) {
     this.#host = host;
     this.#parts = parts;
-    this.#export = new KeyExport(host, parts.own);
+    this.#export = new KeyExport(host);
   }
 
   get isExternal(): boolean {
@@ -152,7 +151,7 @@ export class ShardGroups implements LocalShardGroups {
     const entry: ShardGroupChange = { cluster: clusterId, isExternal: this.isExternal, change };
     const map = changedMap(keyspace, entry, exclusion);
     if (isError(map)) done(map);
-    else this.#parts.own.run([SET_SHARD_GROUPS, JSON.stringify(entry)], 0, done);
+    else this.#host.own.run([SET_SHARD_GROUPS, JSON.stringify(entry)], done);
   }
 
   #link(leader: Replica, text: string, done: Done): void {

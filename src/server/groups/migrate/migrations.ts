@@ -9,7 +9,6 @@ import { encryptsLinks } from '../../../replica/links/peer-link.ts';
 import { ErrorReply, isError } from '../../../resp/reply.ts';
 import { peerSetup } from '../../node/peer-setup.ts';
 import type { Session } from '../../session/session.ts';
-import type { OwnCommands } from '../calls/own-commands.ts';
 import { type Definitions, NO_USERS } from '../definitions/definitions.ts';
 import type { ShardGroups } from '../external/shard-groups.ts';
 import type { Done, GroupsHost } from '../host.ts';
@@ -26,7 +25,6 @@ const TOO_MANY = new ErrorReply(
 );
 
 interface MigrationParts {
-  readonly own: OwnCommands;
   readonly policy: ForwardingPolicy;
   readonly shardGroups: ShardGroups;
   readonly definitions: Definitions;
@@ -62,7 +60,7 @@ export class Migrations implements LocalMigrations {
   }
 
   toServer(session: LocalSession, request: MigrateRequest, done: Done): void {
-    const { own, shardGroups } = this.#parts;
+    const { shardGroups } = this.#parts;
     const refusal = shardGroups.unavailable ?? this.#refusal(session as Session, request.keys);
     if (refusal !== null) {
       done(refusal);
@@ -81,7 +79,7 @@ export class Migrations implements LocalMigrations {
       cached,
       connect: () => this.#connect(request),
       isAsking: this.#host.node.replica?.keyspace.slots !== null,
-      run: (words, then) => own.run(words, db, then),
+      run: (words, then) => this.#host.own.run(words, then, { db }),
       done: (reply) => {
         const target = migration.connection;
         this.#running.delete(migration);

@@ -54,8 +54,6 @@ const MALFORMED = new ErrorReply('malformed greeting');
 export interface GroupLinkEvents {
   isOwnGroup(): boolean;
   ready(link: GroupLink): void;
-  /** The proxy has been given a reply. */
-  replied(): void;
   /** Any other frame. */
   frame(frame: Frame): void;
   /** A connection that was ready has ended. */
@@ -347,7 +345,7 @@ export class GroupLink extends Link {
       if (head === null || command === undefined) return;
       if (head.status === NOT_LEADING) this.renew('it no longer leads');
       this.#host.proxy.replied(this, command, head, body);
-      this.#events.replied();
+      this.#host.own.deliver();
       return;
     }
     const [first = 0, applied = 0, droppedUpTo = 0] = readNumbers(header) ?? [];

@@ -22,7 +22,6 @@ export class GroupLinks {
   readonly #calls: Calls;
   readonly #links: Map<string, GroupLink> = new Map();
   watcher: LinkWatcher | null = null;
-  afterReplies: () => void = () => {};
 
   constructor(host: GroupsHost, store: SlotStore, calls: Calls) {
     this.#host = host;
@@ -40,7 +39,6 @@ export class GroupLinks {
         ready: (ready) => this.watcher?.ready(group, ready),
         frame: (frame) => this.watcher?.frame(group, frame),
         lost: (hasTracked) => this.watcher?.lost(group, hasTracked),
-        replied: () => this.afterReplies(),
       });
       this.#links.set(group, link);
     }

@@ -1,5 +1,5 @@
 import { NO_NODE } from '../../../base/ids.ts';
-import type { DataCommand } from '../../../commands/command.ts';
+import type { Command, DataCommand } from '../../../commands/command.ts';
 import { CROSS_SLOT, movedTo, NOT_SERVED } from '../../../commands/slots/errors.ts';
 import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
 import { interruptedAt } from '../../../replica/outcomes/interruption.ts';
@@ -33,7 +33,7 @@ interface PolicyParts {
   readonly hints: RouteHints;
   /** Runs the commands that are not confined to one slot. */
   readonly coordinator: Destination & {
-    serves(session: Session): boolean;
+    serves(session: Session, command: Command): boolean;
     slotFor(session: Session, command: DataCommand, args: Args, slot: number): number;
   };
   /** Runs those for which each group answers for its keys, such as KEYS or DBSIZE. */
@@ -81,7 +81,8 @@ export class ForwardingPolicy implements SlotRouting {
     if (view === null && !isAwaited) return false;
     if (pending.slot === NO_SLOT || wasRefused || pending.rulesVersion !== view?.rulesVersion)
       this.#findSlot(pending, body, view);
-    if (pending.slot === SEVERAL_SLOTS) return this.#parts.coordinator.serves(pending.session);
+    if (pending.slot === SEVERAL_SLOTS)
+      return this.#parts.coordinator.serves(pending.session, pending.command);
     if (pending.slot === NO_SLOT) return this.#isForAllGroups(pending);
     return wasRefused || this.isPlain(pending.session);
   }
@@ -94,7 +95,7 @@ export class ForwardingPolicy implements SlotRouting {
     if ((wasRefused || pending.rulesVersion !== view.rulesVersion) && pending.slot >= 0)
       this.#findSlot(pending, command.body, view);
     const { slot, session } = pending;
-    if (slot === SEVERAL_SLOTS && coordinator.serves(session)) return coordinator;
+    if (slot === SEVERAL_SLOTS && coordinator.serves(session, pending.command)) return coordinator;
     if (this.#isForAllGroups(pending)) return allGroups;
     if (slot === SEVERAL_SLOTS && this.#store.view !== null && view.rulesVersion > 0)
       return CROSS_SLOT;

@@ -11,13 +11,12 @@ import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { randomDigits } from '../../../world/random-digits.ts';
 import type { Shared } from '../../node/shared.ts';
 import { decoded } from '../../session/decoded.ts';
-import { OwnSession, type OwnSessionHost } from '../../session/own-session.ts';
 
 /** After an entry of this node has failed, the next waits so long. */
 const RETRY_MS = 200;
 const NO_INDEX_GIVEN = new ErrorReply('ERR the leader did not name the entry');
 
-export interface FeedHost extends Shared, OwnSessionHost {}
+export interface FeedHost extends Shared {}
 
 /** Gets the index of the entry. It may be called while that is applied. */
 type Opened = (index: number | ErrorReply) => void;
@@ -25,7 +24,6 @@ type Opened = (index: number | ErrorReply) => void;
 /** The entries that this node has the leader append, one at a time: they start, keep and end the feed. */
 export class FeedEntries {
   readonly #host: FeedHost;
-  readonly #own: OwnSession;
   /** Those who wait for the entry that is under way; null: none is. */
   #sent: Opened[] | null = null;
   #waiting: Opened[] = [];
@@ -36,7 +34,6 @@ export class FeedEntries {
 
   constructor(host: FeedHost) {
     this.#host = host;
-    this.#own = new OwnSession(host, (reply) => this.#answered(reply));
   }
 
   /** The feed, if this node may serve it. */
@@ -72,8 +69,7 @@ export class FeedEntries {
     this.#sent = this.#waiting;
     this.#waiting = [];
     if (operation.kind === 'acks') this.#wantsAcks = false;
-    this.#own.run(feedArgs(operation));
-    this.#host.touch();
+    this.#host.own.run(feedArgs(operation), (reply) => this.#answered(reply));
   }
 
   #due(replica: Replica, hasReplicas: boolean, now: number): FeedOperation | null {

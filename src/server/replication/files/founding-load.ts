@@ -11,13 +11,11 @@ import { type InputFile, openInput } from '../../../redis-files/input.ts';
 import { routingOf } from '../../../redis-files/pieces.ts';
 import { FileProblem } from '../../../redis-files/problem.ts';
 import type { Replica } from '../../../replica/replica.ts';
-import { Args } from '../../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { SLOTS } from '../../../slots/key-slot.ts';
 import { countSlots } from '../../../slots/ranges.ts';
 import { randomDigits } from '../../../world/random-digits.ts';
 import type { Shared } from '../../node/shared.ts';
-import { OwnSession, type OwnSessionHost } from '../../session/own-session.ts';
 import { whyTooLarge } from './capacity.ts';
 
 const RETRY_MS = 200;
@@ -26,7 +24,7 @@ const FULL_MS = 30_000;
 const TELL_MS = 5000;
 const MAX_WARNINGS = 20;
 
-export interface FoundingLoadHost extends Shared, OwnSessionHost {
+export interface FoundingLoadHost extends Shared {
   readonly facts: { readonly growthRefusal: ErrorReply | null };
   readonly isStopping: boolean;
   /** Stops the server with an error. */
@@ -45,13 +43,11 @@ class Superseded extends Error {}
  */
 export class FoundingLoad {
   readonly #server: FoundingLoadHost;
-  readonly #session: OwnSession;
   #loading: Loading | null = null;
   #toldAt = 0;
 
   constructor(server: FoundingLoadHost) {
     this.#server = server;
-    this.#session = new OwnSession(server, (reply) => this.#later(0, reply));
     server.events.memberTick.add((replica) => this.#look(replica));
   }
 
@@ -91,8 +87,7 @@ export class FoundingLoad {
     if (next.done === true) this.#loading = null;
     else if (typeof next.value === 'number') this.#later(next.value, null);
     else {
-      this.#session.run(Args.of([LOAD_STEP, ...next.value]));
-      server.touch();
+      server.own.run([LOAD_STEP, ...next.value], (reply) => this.#later(0, reply));
     }
   }
 
