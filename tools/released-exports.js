@@ -34,6 +34,8 @@ export const REPLACED = [
   ['server/groups/calls/own-commands OwnCommands', 'server/node/own-commands'],
   ['server/groups/keyspace/borrowed-session BorrowedSession', 'server/session/own-session OwnSession'],
   ['server/dispatch/returns ownCommand', 'server/session/internal'],
+  ['server/session/client-state ClientState', 'server/session/session Session'],
+  ['server/session/flow-state FlowState', 'server/session/session Session'],
   ['server/dispatch/route HOLD_FOR_SESSION', 'server/session/wait EARLIER_COMMANDS'],
 ];
 

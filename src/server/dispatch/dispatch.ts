@@ -300,7 +300,8 @@ export class Dispatcher {
 
   #wait(session: Session, task: Task, wait: Wait): void {
     if (this.#holds(session, task.sent, wait)) {
-      if (wait === EARLIER_COMMANDS && session.hasWaitingRead) this.#host.reads.wait(session);
+      if (wait === EARLIER_COMMANDS && session.replies.hasWaitingRead)
+        this.#host.reads.wait(session);
       return;
     }
     assert(wait.error !== undefined, 'a dataset command that is given up gets an error');
@@ -319,7 +320,7 @@ export class Dispatcher {
 
   #proxy(session: Session, task: Task): void {
     const pending = this.#tasks.pending(session, task);
-    session.enqueueRelayed(pending);
+    session.replies.enqueueRelayed(pending);
     pending.observed ??= pending.sent ?? encodeArgs(task.args);
     this.#host.proxy.forward(pending, pending.observed);
   }
@@ -350,7 +351,7 @@ export class Dispatcher {
       return;
     }
     const pending = this.#tasks.pending(session, task);
-    session.enqueue(pending);
+    session.replies.enqueue(pending);
     session.isServed = true;
     pending.request = request;
     this.#run(pending, task.args, task.isRead);
@@ -422,15 +423,15 @@ export class Dispatcher {
     reads.prepare(pending, command, args, settings.raftQuorumReads);
     if (command.runsOthers === true && isPing(command.name, request))
       pending.index = this.#replica().raft.last;
-    session.addRead(pending);
-    if (session.pending === 1 && reads.isReady(pending)) session.drain();
+    session.replies.addRead(pending);
+    if (session.pending === 1 && reads.isReady(pending)) session.replies.drain();
     else reads.wait(session);
   }
 
   #readOnFollower(session: Session, task: Task): void {
     const { reads, statistics } = this.#host;
     const pending = this.#tasks.pending(session, task);
-    session.enqueue(pending);
+    session.replies.enqueue(pending);
     pending.request = task.internal?.request ?? this.#tasks.parse(task.command, task.args);
     if (isError(pending.request)) {
       statistics.observer.refuse(task.command, true);
@@ -439,7 +440,7 @@ export class Dispatcher {
     }
     pending.sent = encodeArgs(task.args);
     reads.prepareOnFollower(pending);
-    session.addRead(pending);
+    session.replies.addRead(pending);
     reads.wait(session);
   }
 
@@ -465,8 +466,8 @@ export class Dispatcher {
       pending.request = request;
       pending.isRestricted = isRestricted;
       reads.prepareStale(pending, command, args);
-      session.enqueue(pending);
-      session.addRead(pending);
+      session.replies.enqueue(pending);
+      session.replies.addRead(pending);
       reads.wait(session);
     }
     return true;

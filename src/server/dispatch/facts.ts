@@ -118,7 +118,7 @@ export class NodeFacts implements GateFacts {
   /** A proxied client's replies count as its link's only from the end of the turn. */
   #heldByClients(): number {
     let bytes = this.#server.clients.heldBytes;
-    for (const { out } of this.#server.relayed) bytes += out.length;
+    for (const { replies } of this.#server.relayed) bytes += replies.out.length;
     return bytes;
   }
 

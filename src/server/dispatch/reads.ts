@@ -68,8 +68,8 @@ export class Reads {
   /** Index of the time entry appended in this turn for a read. */
   #timeIndex: LogIndex = NO_INDEX;
   #time: UnixMs = asUnixMs(0);
-  /** Sessions with waiting reads, each once. */
-  #waiting: Session[] = [];
+  /** Sessions with waiting reads. */
+  #waiting: Set<Session> = new Set();
   /** Sessions whose reads lost their leader: they have had no effect yet, so they can still be served. */
   #parked: { readonly session: Session; readonly since: number }[] = [];
   #wasStalled = false;
@@ -197,7 +197,7 @@ export class Reads {
   #followKeys(replica: Replica, session: Session, mayLeave: (read: PendingReply) => boolean): void {
     const { slots } = replica.keyspace;
     if (slots === null) return;
-    const reads = session.movableReads();
+    const reads = session.replies.movableReads();
     const canBeSent =
       session.transport.kind === 'proxy' || reads.every(({ sent }) => sent !== null);
     const hasLeft = (read: PendingReply): boolean =>
@@ -231,13 +231,11 @@ export class Reads {
 
   /** Clients with waiting reads: for a quorum, or for the client to read earlier replies. */
   get waiting(): number {
-    return this.#waiting.length + this.#parked.length;
+    return this.#waiting.size + this.#parked.length;
   }
 
   wait(session: Session): void {
-    if (session.awaitsReads) return;
-    session.awaitsReads = true;
-    this.#waiting.push(session);
+    this.#waiting.add(session);
   }
 
   isReady(pending: PendingReply): boolean {
@@ -320,7 +318,7 @@ export class Reads {
       read.index <= replica.applied &&
       this.#isConfirmed(replica, read);
     for (const session of this.#waiting) {
-      for (const pending of session.waitingReads()) {
+      for (const pending of session.replies.waitingReads()) {
         if (slots !== null) findSlot(this.#host.table, slots, pending);
         const isAffected = needsAllSlots(pending) ? isDue(pending) : isWanted(pending.slot);
         if (pending.state !== REPLY_OF_READ || !isAffected) continue;
@@ -363,21 +361,20 @@ export class Reads {
 
   /** Entries were applied or barriers confirmed: runs the reads that can run. */
   progressed(): void {
-    if (this.#waiting.length === 0) return;
+    if (this.#waiting.size === 0) return;
     const waiting = this.#waiting;
-    this.#waiting = [];
+    this.#waiting = new Set();
     for (const session of waiting) {
-      session.awaitsReads = false;
       // Otherwise replies that its client never read would be kept forever.
       if (session.gone) continue;
-      session.drain();
+      session.replies.drain();
       this.#goOn(session);
     }
   }
 
   /** A command may be held behind its session's reads: it is retried when none waits any more. */
   #goOn(session: Session): void {
-    if (session.pending > 0 && session.hasWaitingRead) {
+    if (session.pending > 0 && session.replies.hasWaitingRead) {
       this.wait(session);
       return;
     }
@@ -390,12 +387,12 @@ export class Reads {
    */
   park(holdMs: number): void {
     const waiting = this.#waiting;
-    this.#waiting = [];
+    this.#waiting = new Set();
     const since = this.#world.clock.monotonic();
     for (const session of waiting) {
-      session.awaitsReads = false;
       // A barrier from a lost leadership proves nothing.
-      for (const pending of session.waitingReads()) pending.barrier = Number.POSITIVE_INFINITY;
+      for (const pending of session.replies.waitingReads())
+        pending.barrier = Number.POSITIVE_INFINITY;
       this.#parked.push({ session, since });
     }
     if (holdMs === 0) this.#expireParked(NO_QUORUM, () => true);
@@ -406,7 +403,7 @@ export class Reads {
     const parked = this.#parked;
     this.#parked = [];
     for (const { session } of parked) {
-      for (const pending of session.movableReads()) this.#move(replica, pending);
+      for (const pending of session.replies.movableReads()) this.#move(replica, pending);
       this.#goOn(session);
     }
   }
@@ -415,7 +412,8 @@ export class Reads {
     const { session, sent } = pending;
     pending.isFollowerRead = false;
     if (session.transport.kind === 'proxy') session.finish(pending, NOT_RUN_HERE);
-    else if (this.#host.clients.get(session.id)?.role === 'dismissed') session.drop(pending);
+    else if (this.#host.clients.get(session.id)?.role === 'dismissed')
+      session.replies.drop(pending);
     else if (sent !== null) this.#host.proxy.forward(pending, sent);
     else session.finish(pending, redirect(replica, session.isSecure, slotOf(pending)));
   }
@@ -431,7 +429,7 @@ export class Reads {
       const mayLeave =
         session.transport.kind === 'proxy' || this.#host.groups.policy.isPlain(session);
       this.#followKeys(replica, session, () => mayLeave);
-      for (const pending of session.movableReads()) {
+      for (const pending of session.replies.movableReads()) {
         if (pending.barrier !== Number.POSITIVE_INFINITY) continue;
         pending.barrier = barrier;
         pending.isFollowerRead = false;
@@ -448,7 +446,7 @@ export class Reads {
     while (this.#parked[0] !== undefined && isOver(now - this.#parked[0].since)) {
       const session = this.#parked.shift()?.session;
       if (session === undefined) return;
-      for (const pending of session.movableReads()) session.finish(pending, reply);
+      for (const pending of session.replies.movableReads()) session.finish(pending, reply);
       this.#goOn(session);
     }
   }

@@ -144,7 +144,7 @@ export class Router {
     if (leader === NO_NODE) return this.#host.held.forLeader(NO_LEADER);
     if (this.#readsOnFollower(session, replica, task)) return FOLLOWER_READ;
     // The read waits for this node to catch up, or for a write's fate, and must not see later commands.
-    if (session.hasWaitingRead) return EARLIER_COMMANDS;
+    if (session.replies.hasWaitingRead) return EARLIER_COMMANDS;
     if (!mayProxy) return REDIRECT;
     return this.#host.proxy.isFullFor(session) ? EARLIER_COMMANDS : PROXY;
   }

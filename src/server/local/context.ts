@@ -81,7 +81,7 @@ export class LocalServices {
 
   #runInside(session: Session, command: LocalCommand, args: Args): Reply | Postponed {
     const confirmations = command.group === 'pubsub' ? new ReplyWriter() : null;
-    session.confirmations = confirmations;
+    session.replies.confirmations = confirmations;
     try {
       const reply = new ServerContext(this, session, true).run(command, args);
       if (reply instanceof Postponed || !(reply instanceof Deferred)) return reply;
@@ -89,7 +89,7 @@ export class LocalServices {
     } catch (error) {
       return this.server.onBug(command.name, error);
     } finally {
-      session.confirmations = null;
+      session.replies.confirmations = null;
     }
   }
 }
@@ -130,7 +130,7 @@ export class ServerContext implements LocalContext {
     // An error already fills its place.
     if (this.#isInside) return () => {};
     const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE);
-    session.enqueue(pending);
+    session.replies.enqueue(pending);
     this.#deferred = pending;
     return (reply) => this.#finish(pending, reply);
   }
@@ -146,7 +146,7 @@ export class ServerContext implements LocalContext {
     const { copies } = this.node;
     if (this.#isInside) return reply(copies.known(session));
     const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE);
-    session.enqueue(pending);
+    session.replies.enqueue(pending);
     pending.receiver = new BlockReceiver(session, pending);
     this.#deferred = pending;
     copies.wait(session, wanted, (found) => {
@@ -159,7 +159,7 @@ export class ServerContext implements LocalContext {
     const { session } = this;
     if (this.#isInside) return reply(NOT_IN_TRANSACTION);
     const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE);
-    session.enqueue(pending);
+    session.replies.enqueue(pending);
     pending.receiver = new LoginReceiver(session);
     this.#deferred = pending;
     this.node.access.logInLater(session, login, (outcome) => {

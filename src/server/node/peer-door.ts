@@ -150,7 +150,7 @@ export class PeerDoor {
       const refusal = replica.roster.met(hello);
       if (refusal !== null) return new ErrorReply(`ERR ${refusal}`);
     }
-    connection.session.out.raw(Buffer.from('+OK\r\n', 'latin1'));
+    connection.session.replies.out.raw(Buffer.from('+OK\r\n', 'latin1'));
     connection.flush(connection.session);
     this.#server.forgetClient(connection);
     connection.upgrade(this.#inboundLink(call, connection));

@@ -53,9 +53,9 @@ export class LargeCommands {
 
   /** Sends the reply of a command that has run at once. Behind other replies its size is an estimate. */
   reply(session: Session, command: Command, args: Args, reply: Reply): void {
-    const { length } = session.out;
+    const { length } = session.replies.out;
     session.reply(reply);
-    const bytes = session.pending === 0 ? session.out.length - length : replyBytes(reply);
+    const bytes = session.pending === 0 ? session.replies.out.length - length : replyBytes(reply);
     if (bytes >= this.#replyBytes && isLogged(session, command))
       this.#add(this.replies, session, bytes, excerptOf(args));
   }

@@ -90,7 +90,7 @@ export class Monitors {
   #send(monitor: Session, line: SimpleString): void {
     monitor.push(line);
     const { hard } = this.#settings.clientOutputBufferLimit.pubsub;
-    const unread = monitor.unread + monitor.out.length + monitor.pushed;
+    const unread = monitor.replies.unread + monitor.replies.out.length + monitor.replies.pushed;
     if (hard === 0 || unread <= hard) return;
     this.remove(monitor);
     monitor.host.complain(

@@ -188,7 +188,7 @@ export class ProxyClient implements LinkEvents {
       node.replica.raft.acceptsProposals
     )
       return queue.sent === 0 ? 'here' : null;
-    queue.hasRunHere &&= pending.session.runsBefore(pending);
+    queue.hasRunHere &&= pending.session.replies.runsBefore(pending);
     if (queue.hasRunHere) return null;
     const next = command.isBySlot ? groups.policy.destinationOf(command) : this.member;
     if (next === null || next instanceof ErrorReply) return queue.sent === 0 ? next : null;
@@ -297,7 +297,7 @@ export class ProxyClient implements LinkEvents {
       this.#refuse(command, isError(request) ? request : NOT_SENT);
     } else {
       this.stats.failedResponses++;
-      if (error === null && !pending.isPatient) pending.session.drop(pending);
+      if (error === null && !pending.isPatient) pending.session.replies.drop(pending);
       else pending.session.finish(pending, pending.isPatient ? interruption() : error);
     }
   }

@@ -166,7 +166,7 @@ export class MemberLink extends Link {
     for (const [session, write] of writes) {
       // The entry may be truncated: reads must not wait for the log to reach its index again.
       session.lastWrite = applied;
-      for (const read of session.movableReads()) {
+      for (const read of session.replies.movableReads()) {
         if (read.sent === null) continue;
         const command = new ProxiedCommand(read, read.sent, since);
         // Even a message has had no effect yet.

@@ -91,6 +91,7 @@ export class ProxiedClient implements Transport, RemoteClient {
   readonly kind = 'proxy';
   readonly session: Session;
   observation = 0;
+  hasWaited = false;
   slowFrom: number = Number.POSITIVE_INFINITY;
   header: EntryHeader | null = null;
   /** Its id at the other node. */
@@ -214,7 +215,7 @@ export class ProxiedClient implements Transport, RemoteClient {
 
   report(event: ClientEvent): void {
     if (event.kind === 'invalidation') {
-      const after = event.isEarly ? this.session.out.length : Number.POSITIVE_INFINITY;
+      const after = event.isEarly ? this.session.replies.out.length : Number.POSITIVE_INFINITY;
       this.#invalidations.push({ frame: packEvent(this.#id, event), after });
     } else if (this.#reportBytes + this.#link.socket.buffered < MAX_REPORT_BYTES) {
       const frame = packEvent(this.#id, event);
@@ -286,7 +287,7 @@ export class ProxiedClient implements Transport, RemoteClient {
   /** Sends each reply as a frame of its own: its end in `out` was noted when it was written. */
   flush(session: Session): void {
     if (session.unsent !== null && this.#link.liveness.withholds(session)) return;
-    const { out } = session;
+    const { out } = session.replies;
     const { writer } = this.#link;
     const { length } = out;
     if (this.#reports.length > 0) {
@@ -295,15 +296,15 @@ export class ProxiedClient implements Transport, RemoteClient {
       this.#reportBytes = 0;
     }
     let start = 0;
-    for (const end of session.takeReplyEnds()) {
+    for (const end of session.replies.takeReplyEnds()) {
       const request = this.#requests.shift();
       if (request === undefined) break;
       this.#arrivals.shift();
       if (this.#invalidations.length > 0) this.#sendInvalidations(start);
       // NOT_RUN_HERE has no bytes.
-      const answered = session.hasWaited ? ANSWERED_LATE : ANSWERED;
+      const answered = this.hasWaited ? ANSWERED_LATE : ANSWERED;
       const status = end === start ? NOT_LEADING : answered;
-      session.hasWaited = false;
+      this.hasWaited = false;
       if (end === start) this.#refusedAttempt = this.#attempt;
       writer.head(FRAME_PROXY_REPLY, [request, status, this.#host.applied], end - start);
       writer.addPart(out.buffer, start, end);
@@ -315,9 +316,9 @@ export class ProxiedClient implements Transport, RemoteClient {
       out.release();
       this.#link.flush();
     }
-    session.unread = this.#link.socket.buffered;
+    session.replies.unread = this.#link.socket.buffered;
     session.unsent = null;
-    if (length > MAX_UNREAD_REPLY_BYTES) session.drain();
+    if (length > MAX_UNREAD_REPLY_BYTES) session.replies.drain();
   }
 
   #sendInvalidations(upTo: number): void {

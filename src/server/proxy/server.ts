@@ -153,7 +153,7 @@ export class ProxyServer implements ProxyLink {
     let client = this.#clients.get(head.session);
     if (client === undefined) {
       client = new ProxiedClient(this.#host, this, head.session);
-      client.session.keepReplyEnds();
+      client.session.replies.keepReplyEnds();
       this.#clients.set(head.session, client);
     }
     client.receive(
@@ -219,7 +219,7 @@ export class ProxyServer implements ProxyLink {
   }
 
   drained(): void {
-    for (const { session } of this.#clients.values()) session.taken();
+    for (const { session } of this.#clients.values()) session.replies.taken();
   }
 
   closed(): void {

@@ -257,13 +257,13 @@ const isOnMainPort = (session: Session): boolean => !session.isStandalone;
 function confirm(session: Session, word: string, name: string | null, count: number): void {
   const reply = new PushReply([word, name, count]);
   // CLIENT REPLY silences replies, and this is none.
-  if (session.confirmations === null) session.push(reply);
-  else session.confirmations.write(reply, session.protocol);
+  if (session.replies.confirmations === null) session.push(reply);
+  else session.replies.confirmations.write(reply, session.protocol);
 }
 
 function refuse(session: Session, error: ErrorReply): void {
-  if (session.confirmations === null) session.reply(error);
-  else session.confirmations.write(error, session.protocol);
+  if (session.replies.confirmations === null) session.reply(error);
+  else session.replies.confirmations.write(error, session.protocol);
 }
 
 /** Encodes the message once for all who get it. */

@@ -363,8 +363,9 @@ export class Tracking implements LocalTracking, KeyObserver {
   #tell(session: Session, keys: Invalidation['keys'], isEarly = false): void {
     const { tracking, remote } = session;
     if (remote !== null) {
-      const isRunning = session === this.#host.execution().pending?.session || session.isApplying;
-      const mayPass = !isRunning && session.blockedOn === null && session.mayPushEarly;
+      const isRunning =
+        session === this.#host.execution().pending?.session || session.replies.isApplying;
+      const mayPass = !isRunning && session.blockedOn === null && session.replies.mayPushEarly;
       remote.report({ kind: 'invalidation', words: keys ?? [], isEarly: mayPass });
     } else if (this.#mustWait(session)) this.#deferred.push({ session, keys });
     else if (tracking?.options.redirect === 0) {
@@ -375,7 +376,7 @@ export class Tracking implements LocalTracking, KeyObserver {
   /** Its command is running, or a push would pass replies that precede its blocking command. */
   #mustWait(session: Session): boolean {
     if (session === this.#host.execution().pending?.session) return true;
-    if (session.gone || session.leavesUnread) return false;
+    if (session.gone || session.replies.leavesUnread) return false;
     return session.blockedOn !== null && session.pending > 1;
   }
 

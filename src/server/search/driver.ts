@@ -24,7 +24,7 @@ export function dropsDocuments({ name }: Command, args: Args): boolean {
 export function drive(own: OwnCommands, session: Session, args: Args): void {
   const { name, user, isNode, protocol } = session;
   const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE);
-  session.enqueue(pending);
+  session.replies.enqueue(pending);
   // The connection's later commands wait, as they do for a login.
   pending.receiver = new LoginReceiver(session);
   const flow = dropInBatches({ name, user, isNode, protocol, db: 0 }, args.string(1));

@@ -139,7 +139,7 @@ export class Clients {
     const { session, role } = connection;
     // Links write to their sockets directly.
     if (role === 'peer' || role === 'replica' || connection.isHeld) return;
-    if (connection.heldBytes + session.pushed > 0) return;
+    if (connection.heldBytes + session.replies.pushed > 0) return;
     connection.isActive = false;
     this.#active.delete(connection);
     const waits = session.pending > 0 || session.blockedOn !== null;
@@ -264,7 +264,7 @@ export class Clients {
         flags: flagsOf(connection),
         lastCommand: session.lastCommand,
         queryBuffer: connection.queryBufferBytes,
-        outputBuffer: socket.buffered + session.out.length,
+        outputBuffer: socket.buffered + session.replies.out.length,
         totalCommands: connection.completedCommands,
         netInput: connection.netInput,
         netOutput: connection.netOutput,

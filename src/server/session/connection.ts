@@ -161,7 +161,10 @@ export class Connection implements Transport, SocketEvents {
 
   /** Memory this client uses: commands not run yet, and unread replies. */
   get heldBytes(): number {
-    const { out, transaction } = this.session;
+    const {
+      replies: { out },
+      transaction,
+    } = this.session;
     return this.queryBufferBytes + this.socket.buffered + out.length + (transaction?.bytes ?? 0);
   }
 
@@ -289,10 +292,13 @@ export class Connection implements Transport, SocketEvents {
   /** Whether the next command must wait until others are answered, or their replies read. */
   #isFull(): boolean {
     const { session } = this;
-    if (session.leavesUnread && this.#parser.buffered > MAX_UNANSWERED_INPUT_BYTES) {
-      session.answerUnread();
+    if (session.replies.leavesUnread && this.#parser.buffered > MAX_UNANSWERED_INPUT_BYTES) {
+      session.replies.answerUnread();
     }
-    return session.isFull || (this.#strict && session.out.length > MAX_UNREAD_BEFORE_LOGIN);
+    return (
+      session.replies.isFull ||
+      (this.#strict && session.replies.out.length > MAX_UNREAD_BEFORE_LOGIN)
+    );
   }
 
   /**
@@ -304,7 +310,7 @@ export class Connection implements Transport, SocketEvents {
     this.#parser.keep();
     const { session } = this;
     const isBlocked = session.isExecuting && session.authenticated;
-    const isUnbounded = !this.#waits || isBlocked || session.leavesUnread;
+    const isUnbounded = !this.#waits || isBlocked || session.replies.leavesUnread;
     const isPaused = !isUnbounded && this.#parser.buffered > MAX_WAITING_INPUT_BYTES;
     if (isPaused === this.#paused) return;
     this.#paused = isPaused;
@@ -395,14 +401,14 @@ export class Connection implements Transport, SocketEvents {
   flush(session: Session): void {
     if (this.#closed) return;
     this.activate();
-    const { length } = session.out;
-    if (this.#linger !== null) session.out.reset();
+    const { length } = session.replies.out;
+    if (this.#linger !== null) session.replies.out.reset();
     else if (length > 0) {
       this.#host.statistics.netOutput += length;
       this.netOutput += length;
-      if (this.socket.write(session.out.buffer, length)) session.out.reset();
-      else session.out.release();
-      session.unread = this.socket.buffered;
+      if (this.socket.write(session.replies.out.buffer, length)) session.replies.out.reset();
+      else session.replies.out.release();
+      session.replies.unread = this.socket.buffered;
       session.unsent = null;
       if (this.exceedsOutputLimit()) {
         this.close();
@@ -410,8 +416,13 @@ export class Connection implements Transport, SocketEvents {
       }
     }
     // The rest of what did not fit, if the socket has taken everything so far.
-    if (length > session.maxUnread) session.drain();
-    if (session.closing && session.pending === 0 && session.out.length === 0 && !this.#inDispatch) {
+    if (length > session.replies.maxUnread) session.replies.drain();
+    if (
+      session.closing &&
+      session.pending === 0 &&
+      session.replies.out.length === 0 &&
+      !this.#inDispatch
+    ) {
       if (this.#linger === null) this.socket.end();
       else this.close();
       return;
@@ -421,7 +432,7 @@ export class Connection implements Transport, SocketEvents {
 
   /** Whether the client leaves more replies unread than client-output-buffer-limit allows. */
   exceedsOutputLimit(): boolean {
-    const unread = this.socket.buffered + this.session.pushed;
+    const unread = this.socket.buffered + this.session.replies.pushed;
     // What a replica has not read lies in the backlog, and its link watches that.
     if (unread === 0 || this.role === 'replica') {
       this.#overSoftLimitSince = null;
@@ -445,7 +456,7 @@ export class Connection implements Transport, SocketEvents {
       this.#upgraded.drained();
       return;
     }
-    this.session.taken();
+    this.session.replies.taken();
     this.proceed();
   }
 
@@ -468,7 +479,7 @@ export class Connection implements Transport, SocketEvents {
     if (session.unsent !== null || this.role !== 'client') return false;
     this.#linger = this.#host.world.timers.after(MAX_LINGER, () => this.closed(null));
     this.ended();
-    session.taken();
+    session.replies.taken();
     return true;
   }
 

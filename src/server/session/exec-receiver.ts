@@ -50,7 +50,7 @@ export class ExecReceiver implements Receiver {
     // Nothing is queued behind this EXEC, so its reply can move to a new place at the end.
     const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE);
     pending.receiver = new LoginReceiver(session);
-    session.enqueue(pending);
+    session.replies.enqueue(pending);
     this.#await(postponed, pending);
     return NO_REPLY;
   }

@@ -35,6 +35,8 @@ export type ClientEvent =
 export interface RemoteClient {
   /** The bits of the command that is being dispatched. */
   readonly observation: number;
+  /** Its last blocking command had to wait. */
+  hasWaited: boolean;
   /** The follower's slow log threshold in microseconds. */
   readonly slowFrom: number;
   /** For the entry of the command that is being dispatched; null: it names no origin. */

@@ -20,8 +20,8 @@ export class Output {
 
   /** The session has something to send, or must be closed. */
   add(session: Session): void {
-    if (session.isDirty) return;
-    session.isDirty = true;
+    if (session.replies.isDirty) return;
+    session.replies.isDirty = true;
     this.#dirty.push(session);
     this.schedule();
   }
@@ -44,7 +44,7 @@ export class Output {
 
   flush(): void {
     for (let session = this.#dirty.shift(); session !== undefined; session = this.#dirty.shift()) {
-      session.isDirty = false;
+      session.replies.isDirty = false;
       if (!session.gone) session.transport.flush(session);
       if (session.waiter !== null) this.#waiting.flushed(session);
     }

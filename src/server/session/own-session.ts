@@ -48,7 +48,7 @@ export class OwnSession implements Transport {
   }
 
   flush(session: Session): void {
-    session.out.reset();
+    session.replies.out.reset();
   }
 
   close(): void {}

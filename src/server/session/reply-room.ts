@@ -15,9 +15,11 @@ const MAX_UNREAD_WITHOUT_ROOM = 64 * 1024;
 
 interface Recipient {
   readonly replyKind: ReplyKind;
-  readonly isNode: boolean;
-  readonly noEvict: boolean;
-  readonly transport: { readonly kind: string; activate?(): void };
+  readonly client: {
+    readonly isNode: boolean;
+    readonly noEvict: boolean;
+    readonly transport: { readonly kind: string; activate?(): void };
+  };
   maxUnread: number;
 }
 
@@ -56,12 +58,12 @@ export class ReplyRoom {
 
   grants(to: Recipient, bytes: number): boolean {
     // Only active connections are counted.
-    to.transport.activate?.();
+    to.client.transport.activate?.();
     const kind = to.replyKind;
     // An error cannot stand for a message, and nodes bound their own requests.
-    const isExempt = kind === 'push' || to.isNode || to.transport.kind === 'own';
+    const isExempt = kind === 'push' || to.client.isNode || to.client.transport.kind === 'own';
     if (!isExempt && (kind === 'read' || bytes > LIMITS.unmeasuredReplyBytes)) {
-      const limit = this.#setup.limit(to.noEvict);
+      const limit = this.#setup.limit(to.client.noEvict);
       if (bytes > limit) return false;
       const most = kind === 'read' ? limit : limit * (1 + WRITES_PART);
       if (this.#held + bytes > most) this.#held = this.#setup.held();
@@ -73,11 +75,12 @@ export class ReplyRoom {
 
   /** Small replies are never refused. Without room, the next ones wait until their client has read. */
   grows(to: Recipient, bytes: number): void {
-    to.transport.activate?.();
+    to.client.transport.activate?.();
     const limit = this.#setup.limit(false) * PIPELINES_PART;
     if (this.#held <= limit && this.#held + bytes > limit) this.#held = this.#setup.held();
     this.#held += bytes;
-    const mayWait = to.transport.kind === 'socket' && to.maxUnread === MAX_UNREAD_REPLY_BYTES;
+    const mayWait =
+      to.client.transport.kind === 'socket' && to.maxUnread === MAX_UNREAD_REPLY_BYTES;
     if (this.#held > limit && mayWait) to.maxUnread = MAX_UNREAD_WITHOUT_ROOM;
   }
 
@@ -93,7 +96,7 @@ export class ReplyRoom {
     return refusal;
   }
 
-  #lackOfRoom({ replyKind: kind, noEvict }: Recipient, bytes: number): string {
+  #lackOfRoom({ replyKind: kind, client: { noEvict } }: Recipient, bytes: number): string {
     const limit = Math.floor(this.#setup.limit(noEvict));
     const size = `about ${bytes} bytes, and all clients together may hold ${limit}`;
     const remedy = kind === 'read' && bytes <= limit ? 'Try again later' : 'Ask for less at once';

@@ -9,57 +9,91 @@ import {
   type UnixMs,
 } from '../../base/ids.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
-import { withoutReplies } from '../../commands/cross-group/verdict.ts';
-import type { LocalSession, ModeChoices } from '../../commands/local.ts';
-import { SharedTexts } from '../../commands/shared-texts.ts';
+import type { LocalSession, ModeChoices, ReplyMode } from '../../commands/local.ts';
 import type { EntryHeader } from '../../replica/entry-header.ts';
 import type { Proposal } from '../../replica/proposals.ts';
-import { ReplyWriter, replyBytes } from '../../resp/encoder.ts';
-import { EncodedReply, isError, NO_REPLY, type Reply } from '../../resp/reply.ts';
+import { replyBytes } from '../../resp/encoder.ts';
+import { NO_REPLY, type Reply } from '../../resp/reply.ts';
 import { NO_SLOT } from '../../slots/key-slot.ts';
 import { NOT_COMMITTED } from '../errors.ts';
-import { MAX_PENDING_COMMANDS, MAX_RELAYED_COMMANDS, MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
-import { FlowState } from './flow-state.ts';
+import type { ClientSubscriptions } from './client-subscriptions.ts';
+import type { ClientTracking } from './client-tracking.ts';
 import { type ClientMode, modeOf } from './mode.ts';
+import type { RemoteClient } from './observation.ts';
 import { NOTHING } from './placeholder.ts';
 import type { PortHandler } from './port.ts';
 import type { Receiver } from './receiver.ts';
-import { ReplyQueue } from './reply-queue.ts';
-import { kindOf, type ReplyKind } from './reply-room.ts';
-import {
-  PUSHED,
-  REPLY_FROM_ELSEWHERE,
-  REPLY_OF_READ,
-  REPLY_OF_WRITE,
-  REPLY_READY,
-} from './reply-state.ts';
+import { Replies } from './replies.ts';
+import { PUSHED, REPLY_FROM_ELSEWHERE, REPLY_READY } from './reply-state.ts';
 import type { HostOf, TransportOf } from './session-host.ts';
-import { standaloneError, standaloneReply } from './standalone-errors.ts';
+import type { Transaction } from './transaction.ts';
+import type { Waiter } from './wait.ts';
+import type { Watches } from './watches.ts';
 
-/**
- * One client's conversation: its settings, and its queue of unanswered commands. Replies leave in the
- * order of the commands; one that arrives while the queue is empty is written at once.
- */
-export class Session extends FlowState implements LocalSession {
+/** One client: what its commands have set up, and the parts of the server that keep something for it. */
+export class Session implements LocalSession {
   readonly id: number;
   readonly host: SessionHost;
   readonly transport: Transport;
   readonly port: PortHandler;
   mode: ClientMode;
+  readonly replies: Replies<Session, PendingReply>;
+  /** Its queue in the proxy; null until it has a proxied command. */
+  proxied: { readonly isIdle: boolean; readonly hasGoneBySlot: boolean } | null = null;
+  /** Set by the waiting list. */
+  waiter: Waiter | null = null;
+  /** Set for the client of another node. */
+  remote: RemoteClient | null = null;
+
+  name = '';
+  libraryName = '';
+  libraryVersion = '';
+  db = 0;
+  protocol: 2 | 3 = 2;
+  user = 'default';
+  authenticated = false;
+  /** It has shown its certificate before this node knew the users. */
+  isUnidentified = false;
+  passwordHash = '';
+  isSecure = false;
+  readonly knowsCluster: boolean = false;
+  readonly isStandalone: boolean = false;
+  isNode = false;
+  readonly readOnly: boolean = false;
+  replyMode: ReplyMode = 'on';
+  noEvict = false;
+  noTouch = false;
+  /** It has sent MONITOR. */
+  isMonitor = false;
+  lastCommand = 'NULL';
+  commands = 0;
+  /** Commands that its scripts have run. */
+  scriptCommands = 0;
+  /** Between MULTI and EXEC. */
+  transaction: Transaction | null = null;
+  watches: Watches | null = null;
+  /** Null: none. */
+  subscriptions: ClientSubscriptions | null = null;
+  /** Null: it does not keep what it reads. */
+  readonly tracking: ClientTracking | null = null;
+
+  /** Connected beyond `maxclients`: may administrate, or turn out to be a node. */
+  isSurplus = false;
+  /** Sends no more commands: the connection closes when everything is answered. */
+  closing = false;
+  /** The transport is gone; replies have nowhere to go. */
+  gone = false;
+  /** The client has stopped sending and may be dead: none of its commands may block. */
+  hasHungUp = false;
+  /** This node has run a dataset command for it as the leader. */
+  isServed = false;
+  lastWrite: LogIndex = NO_INDEX;
+  /** An EXEC that also runs commands here is under way: later commands wait. */
+  isExecuting = false;
   /** The blocking command it waits in, from the moment it was sent off. */
   blockedOn: PendingReply | null = null;
   /** What a blocking command took, until the transport has the reply. */
   unsent: { readonly pending: PendingReply; readonly reply: Reply } | null = null;
-  readonly out: ReplyWriter = new ReplyWriter(this);
-  readonly #queue = new ReplyQueue<PendingReply>();
-  /** Of the replies that wait in the queue. */
-  #texts: SharedTexts | null = null;
-  /** Position of the first command that was dropped; 0: none was. */
-  #gap = 0;
-  /** Pending commands after which no more are read. */
-  #window = MAX_PENDING_COMMANDS;
-  /** Where each reply in `out` ends, for a transport that sends them one by one. */
-  #replyEnds: number[] | null = null;
 
   constructor(setup: {
     readonly id: number;
@@ -68,7 +102,7 @@ export class Session extends FlowState implements LocalSession {
     readonly port: PortHandler;
     readonly authenticated: boolean;
   }) {
-    super();
+    this.replies = new Replies<Session, PendingReply>(this, setup.host);
     this.id = setup.id;
     this.host = setup.host;
     this.transport = setup.transport;
@@ -87,19 +121,9 @@ export class Session extends FlowState implements LocalSession {
     return this.host.clientIdBase + this.id;
   }
 
-  keepReplyEnds(): void {
-    this.#replyEnds = [];
-  }
-
-  takeReplyEnds(): readonly number[] {
-    const ends = this.#replyEnds ?? [];
-    this.#replyEnds = [];
-    return ends;
-  }
-
   /** Commands without a reply yet. */
   get pending(): number {
-    return this.#queue.length;
+    return this.replies.pending;
   }
 
   /** Commands worth waiting for: a blocked one may never be answered. */
@@ -107,69 +131,9 @@ export class Session extends FlowState implements LocalSession {
     return this.pending - (this.blockedOn === null ? 0 : 1);
   }
 
-  /** No more commands are read until some are answered and their replies read. */
-  get isFull(): boolean {
-    return this.pending >= this.#window || this.leavesUnread;
-  }
-
-  /** The client must read replies before it gets more. */
-  get leavesUnread(): boolean {
-    return this.unread > this.maxUnread || this.out.length > this.maxUnread;
-  }
-
-  /** The client sends everything before it reads anything: its replies are produced all the same. */
-  answerUnread(): void {
-    this.maxUnread = Number.POSITIVE_INFINITY;
-    this.drain();
-  }
-
-  /** The client has read all that the transport had. */
-  taken(): void {
-    this.unread = 0;
-    this.maxUnread = MAX_UNREAD_REPLY_BYTES;
-    this.drain();
-  }
-
-  get hasWaitingRead(): boolean {
-    return this.#queue.firstRead() !== undefined;
-  }
-
-  /** Whether this node has yet to run one of the commands before this one. */
-  runsBefore(pending: PendingReply): boolean {
-    return this.#queue.hasOwnBefore(pending);
-  }
-
-  waitingReads(): PendingReply[] {
-    return this.#queue.reads();
-  }
-
-  /**
-   * Waiting reads behind every write of this session that may be in the log: any leader may run
-   * them. Reads before such a write run just before it is applied, or share its fate.
-   */
-  movableReads(): PendingReply[] {
-    return this.#queue.readsAfterLastWrite();
-  }
-
   /** Another node answered with this much applied: nothing older may be read here from now on. */
   hasSeen(applied: number): void {
     this.lastWrite = maxIndex(this.lastWrite, asLogIndex(applied));
-  }
-
-  /** Turns an enqueued command into a read on this node. */
-  addRead(pending: PendingReply): void {
-    pending.state = REPLY_OF_READ;
-    this.#queue.noteRead(pending);
-  }
-
-  enqueue(pending: PendingReply): void {
-    this.#queue.push(pending);
-  }
-
-  /** For a command that another node answers. */
-  enqueueRelayed(pending: PendingReply): void {
-    this.#window = MAX_RELAYED_COMMANDS;
-    this.enqueue(pending);
   }
 
   /** Answers the command being read, in order. */
@@ -180,13 +144,13 @@ export class Session extends FlowState implements LocalSession {
       return;
     }
     if (this.pending === 0) {
-      if (!this.takeSilence()) this.#write(reply, this.protocol, 'read');
+      if (!this.takeSilence()) this.replies.write(reply, this.protocol, 'read');
       else this.host.dirty(this);
       return;
     }
     const pending = new PendingReply(this, REPLY_READY);
     pending.reply = reply;
-    this.enqueue(pending);
+    this.replies.enqueue(pending);
   }
 
   /** Sends what is no reply: behind the replies that are under way, but for a command that blocks. */
@@ -196,16 +160,10 @@ export class Session extends FlowState implements LocalSession {
       pending.state = REPLY_READY;
       pending.reply = reply;
       pending.pushed = replyBytes(reply);
-      this.pushed += pending.pushed;
+      this.replies.pushed += pending.pushed;
       this.transport.activate?.();
-      this.enqueue(pending);
-    } else this.#write(reply, this.protocol, 'push');
-  }
-
-  /** No command that is still unanswered has run, so a push may pass them all. */
-  get mayPushEarly(): boolean {
-    const state = this.#queue.first?.state;
-    return state === undefined || state === REPLY_OF_READ || state === REPLY_OF_WRITE;
+      this.replies.enqueue(pending);
+    } else this.replies.write(reply, this.protocol, 'push');
   }
 
   /**
@@ -213,137 +171,33 @@ export class Session extends FlowState implements LocalSession {
    * has said that of the proxied ones.
    */
   pushEarly(reply: Reply, isVouched = false): void {
-    const first = this.#queue.first;
+    const first = this.replies.first;
     const hasNotRun = isVouched
       ? first?.state === REPLY_FROM_ELSEWHERE
-      : this.mayPushEarly && this.proxied === null;
+      : this.replies.mayPushEarly && this.proxied === null;
     const isInOrder =
       this.proxied?.hasGoneBySlot !== true &&
-      this.pushed === 0 &&
+      this.replies.pushed === 0 &&
       first?.protocol === this.protocol;
-    if (hasNotRun && isInOrder) this.#write(reply, this.protocol, 'push');
+    if (hasNotRun && isInOrder) this.replies.write(reply, this.protocol, 'push');
     else this.push(reply);
   }
 
-  grants(bytes: number): boolean {
-    return this.host.facts.replyRoom.grants(this, bytes);
-  }
-
-  grows(bytes: number): void {
-    this.host.facts.replyRoom.grows(this, bytes);
-  }
-
-  #write(reply: Reply, protocol: 2 | 3, kind: ReplyKind, to?: PendingReply): void {
-    if (this.gone) return;
-    this.replyKind = kind;
-    if (typeof reply === 'object' && isError(reply)) {
-      if (this.isStandalone) reply = standaloneError(reply, this.lastCommand);
-      this.host.countError(reply);
-    } else if (this.isStandalone && reply instanceof EncodedReply)
-      reply = standaloneReply(reply, this.lastCommand);
-    const { length } = this.out;
-    try {
-      if (!this.out.fits(reply, protocol)) {
-        const refusal = this.host.facts.replyRoom.refuse(this, replyBytes(reply));
-        this.out.write(withoutReplies(to?.command ?? NOTHING, reply, refusal), protocol);
-      }
-    } catch (error) {
-      if (!(error instanceof RangeError)) throw error;
-      this.#unsendable(length, error);
-      return;
-    }
-    this.#replyEnds?.push(this.out.length);
-    if (!this.isDirty) this.host.dirty(this);
-  }
-
-  /** A reply is larger than a buffer can be. Without it, later replies would be misattributed. */
-  #unsendable(length: number, error: RangeError): void {
-    this.out.length = length;
-    this.gone = true;
-    this.closing = true;
-    this.host.complain(
-      `client ${this.clientId} closed: the reply to ${this.lastCommand} is too large: ${error.message}`,
-    );
-    this.transport.close();
-  }
-
   /** A reply that was pending has arrived. */
-  finish(pending: PendingReply, raw: Reply): void {
-    const reply = pending.received(raw);
-    if (this.#queue.first !== pending || this.leavesUnread) {
-      this.#keep(pending, reply);
-      return;
-    }
-    // Though it is answered at once: otherwise commands behind waiting reads would wait forever.
-    pending.state = REPLY_READY;
-    this.#answer(pending, reply);
-    if (this.#queue.length > 0) this.drain();
-    else if (this.closing) this.host.dirty(this);
+  finish(pending: PendingReply, reply: Reply): void {
+    this.replies.finish(pending, reply);
   }
 
-  /** Leaves a command unanswered, and all behind it: the client would take the next reply for this one. */
-  drop(pending: PendingReply): void {
-    this.#gap ||= pending.order;
-    this.finish(pending, NOT_COMMITTED);
+  forgetTransaction(): void {
+    this.transaction = null;
+    this.watches?.clear();
   }
 
-  #keep(pending: PendingReply, reply: Reply): void {
-    this.#texts ??= new SharedTexts();
-    pending.reply = this.#texts.keep(reply);
-    pending.state = REPLY_READY;
-  }
-
-  #answer(pending: PendingReply, reply: Reply): void {
-    this.#queue.shift();
-    if (this.#queue.length === 0) this.#window = MAX_PENDING_COMMANDS;
-    if (this.#texts !== null && this.#queue.first?.state !== REPLY_READY) this.#texts = null;
-    this.pushed -= pending.pushed;
-    const isDropped = this.#gap !== 0 && pending.order >= this.#gap;
-    if (!pending.silent && !isDropped) {
-      const { length } = this.out;
-      this.#write(reply, pending.protocol, kindOf(pending), pending);
-      this.host.replied(pending, this.out.length - length);
-    }
-    // Nothing to send, but there is room to read on.
-    else if (!this.isDirty) this.host.dirty(this);
-  }
-
-  /** Answers, in order, as many commands as possible now. */
-  drain(): void {
-    for (;;) {
-      const pending = this.#queue.first;
-      if (pending === undefined) break;
-      if (this.leavesUnread) return;
-      if (pending.state === REPLY_READY) this.#answer(pending, pending.reply);
-      else if (
-        pending.state === REPLY_OF_READ &&
-        !this.isApplying &&
-        this.host.readIsReady(pending)
-      ) {
-        pending.state = REPLY_READY;
-        const reply = this.host.runRead(pending, pending.receiver === null);
-        this.#answer(pending, pending.received(reply));
-      } else return;
-    }
-    if (this.closing) this.host.dirty(this);
-  }
-
-  /**
-   * A write is about to be applied: reads queued before it must not see it. They may run with an
-   * unconfirmed barrier: the write was appended after they arrived, and a majority has it, so this
-   * node led when they arrived. `failure`: its fate is unknown, and they get this instead.
-   */
-  runReadsBefore(pending: PendingReply, failure: Reply = null): void {
-    for (;;) {
-      const earlier = this.#queue.firstRead();
-      if (earlier === undefined || earlier.order > pending.order) break;
-      this.#keep(earlier, earlier.received(failure ?? this.host.runRead(earlier)));
-    }
-    if (this.#queue.first?.state === REPLY_READY) this.drain();
-  }
-
-  runForced(pending: PendingReply): Reply {
-    return this.host.runForced(pending);
+  /** Whether the reply to the command being read must not be sent. */
+  takeSilence(): boolean {
+    if (this.replyMode === 'on') return false;
+    if (this.replyMode === 'skip-next') this.replyMode = 'on';
+    return true;
   }
 
   closeAfterReply(): void {
@@ -354,7 +208,18 @@ export class Session extends FlowState implements LocalSession {
   reset(): void {
     this.forgetTransaction();
     this.host.pubsub.forget(this);
-    this.resetOptions(this.host.isOpen);
+    this.name = '';
+    this.db = 0;
+    this.protocol = 2;
+    // After CLIENT REPLY SKIP, this very command gets no reply.
+    if (this.replyMode === 'off') this.replyMode = 'on';
+    this.noEvict = false;
+    this.noTouch = false;
+    this.authenticated = this.host.isOpen;
+    this.isUnidentified = false;
+    this.isNode = false;
+    this.passwordHash = '';
+    this.user = 'default';
     this.updateMode({ readOnly: false, isStandalone: this.port.isStandalone === true });
   }
 }
@@ -455,18 +320,18 @@ export class PendingReply implements Proposal {
   }
 
   beforeApply(): void {
-    this.session.runReadsBefore(this);
-    this.session.isApplying = true;
+    this.session.replies.runReadsBefore(this);
+    this.session.replies.isApplying = true;
   }
 
   afterApply(): void {
-    this.session.isApplying = false;
-    if (this.session.hasWaitingRead) this.session.drain();
+    this.session.replies.isApplying = false;
+    if (this.session.replies.hasWaitingRead) this.session.replies.drain();
   }
 
   applied(reply: Reply): void {
     if (this.session.host.replyHook?.(this, reply) === true) return;
-    if (this.command.kind === 'local') reply = this.session.runForced(this);
+    if (this.command.kind === 'local') reply = this.session.host.runForced(this);
     const changesUsers =
       this.command.kind !== 'local' && this.command.changesUsersFor !== undefined;
     if (changesUsers) this.session.host.access.acknowledge(this, reply);
@@ -479,7 +344,7 @@ export class PendingReply implements Proposal {
     if (this.session.remote !== null && this.header?.node) this.session.transport.close();
     // The entry may be truncated: reads must not wait for the log to reach its index again.
     if (this.session.lastWrite === this.index) this.session.lastWrite = NO_INDEX;
-    this.session.runReadsBefore(this, NOT_COMMITTED);
+    this.session.replies.runReadsBefore(this, NOT_COMMITTED);
     this.session.finish(this, NOT_COMMITTED);
   }
 }

@@ -30,7 +30,7 @@ t.test('reads whose client has gone are not kept, nor what it left unread', asyn
   });
   const pending = new PendingReply(session, REPLY_OF_READ);
   pending.barrier = Number.POSITIVE_INFINITY;
-  session.enqueue(pending);
+  session.replies.enqueue(pending);
   server.reads.wait(session);
   server.reads.progressed();
   t.equal(server.reads.waiting, 1);
@@ -57,7 +57,7 @@ t.test('a command behind reads that are given up goes on', async (t) => {
     authenticated: true,
   });
   const pending = new PendingReply(session, REPLY_OF_READ);
-  session.enqueue(pending);
+  session.replies.enqueue(pending);
   server.reads.wait(session);
   server.waiting.hold(session, null, EARLIER_COMMANDS);
   server.reads.park(0);

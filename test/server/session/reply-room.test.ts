@@ -18,8 +18,8 @@ function fixture(held: number): {
     replied: () => {},
   });
   room.counted(held);
-  const client = { isNode: false, noEvict: false, maxUnread: 0, transport: { kind: 'socket' } };
-  return { grants: (replyKind, size) => room.grants({ ...client, replyKind }, size * MB), state };
+  const client = { isNode: false, noEvict: false, transport: { kind: 'socket' } };
+  return { grants: (replyKind, size) => room.grants({ client, replyKind }, size * MB), state };
 }
 
 t.test(

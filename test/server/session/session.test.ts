@@ -62,28 +62,28 @@ t.test('reads before an applied write run, those behind it wait', async (t) => {
     new PendingReply(client, REPLY_OF_READ),
   ];
   const write = new PendingReply(client, REPLY_OF_WRITE);
-  for (const pending of [first, write, second]) client.enqueue(pending);
+  for (const pending of [first, write, second]) client.replies.enqueue(pending);
   write.beforeApply();
   t.same(
     host.ran.map((pending) => pending === first),
     [true],
   );
   client.finish(write, 1);
-  t.ok(client.hasWaitingRead);
+  t.ok(client.replies.hasWaitingRead);
   host.ready = true;
-  client.drain();
-  t.ok(client.hasWaitingRead, 'not inside the entry');
+  client.replies.drain();
+  t.ok(client.replies.hasWaitingRead, 'not inside the entry');
   write.afterApply();
-  t.notOk(client.hasWaitingRead);
+  t.notOk(client.replies.hasWaitingRead);
   t.equal(client.pending, 0);
-  t.equal(client.out.view().toString(), '$4\r\nread\r\n:1\r\n$4\r\nread\r\n');
+  t.equal(client.replies.out.view().toString(), '$4\r\nread\r\n:1\r\n$4\r\nread\r\n');
 });
 
 t.test('applied writes cost the same however many commands wait before them', async (t) => {
   const { session: client } = session();
-  client.enqueue(new PendingReply(client, REPLY_FROM_ELSEWHERE));
+  client.replies.enqueue(new PendingReply(client, REPLY_FROM_ELSEWHERE));
   const writes = Array.from({ length: 1000 }, () => new PendingReply(client, REPLY_OF_WRITE));
-  for (const write of writes) client.enqueue(write);
+  for (const write of writes) client.replies.enqueue(write);
   let visits = 0;
   for (const write of writes) {
     const { state } = write;
@@ -100,12 +100,12 @@ t.test('applied writes cost the same however many commands wait before them', as
 t.test('a reply too large for any buffer closes the connection, not the node', async (t) => {
   const { host, session: client } = session();
   client.reply('before');
-  const { length } = client.out;
-  client.out.raw = (): void => {
+  const { length } = client.replies.out;
+  client.replies.out.raw = (): void => {
     throw new RangeError('no buffer is so large');
   };
   client.reply(['begun', new EncodedReply(Buffer.alloc(8))]);
-  t.equal(client.out.length, length, 'nothing of it is sent');
+  t.equal(client.replies.out.length, length, 'nothing of it is sent');
   t.equal(host.closed, 1);
   t.match(host.log, [/too large/]);
 });
@@ -130,9 +130,9 @@ t.test('a read that was answered by others does not wait any more', async (t) =>
     new PendingReply(client, REPLY_OF_READ),
     new PendingReply(client, REPLY_OF_READ),
   ];
-  for (const pending of pendings) client.enqueue(pending);
-  t.ok(client.hasWaitingRead);
+  for (const pending of pendings) client.replies.enqueue(pending);
+  t.ok(client.replies.hasWaitingRead);
   for (const pending of pendings) client.finish(pending, 'moved');
   t.equal(client.pending, 0);
-  t.notOk(client.hasWaitingRead);
+  t.notOk(client.replies.hasWaitingRead);
 });

@@ -87,7 +87,7 @@ export class GroupSessions {
     pending.arrivedAt = this.#host.now();
     pending.observation = client?.observation ?? 0;
     pending.receiver = receiver;
-    session.enqueueRelayed(pending);
+    session.replies.enqueueRelayed(pending);
     this.#host.proxy.forward(pending, body, {
       isBySlot: true,
       group,

@@ -69,7 +69,7 @@ export class InboundLinks {
     if (!isValid || connection === undefined || session.pending > 0) return BAD_ORIGIN;
     const { leader } = this.#store;
     if (leader === null || leader.space.isStuck) return LEADER_CHANGED;
-    session.out.raw(Buffer.from('+OK\r\n', 'latin1'));
+    session.replies.out.raw(Buffer.from('+OK\r\n', 'latin1'));
     connection.flush(session);
     this.#host.forgetClient(connection);
     const link = this.#host.proxyLinks.open(connection.socket, node);

@@ -1,0 +1,280 @@
+import type { DataCommand, LocalCommand } from '../../commands/command.ts';
+import { withoutReplies } from '../../commands/cross-group/verdict.ts';
+import { SharedTexts } from '../../commands/shared-texts.ts';
+import { ReplyWriter, replyBytes } from '../../resp/encoder.ts';
+import { EncodedReply, isError, type Reply } from '../../resp/reply.ts';
+import { NOT_COMMITTED } from '../errors.ts';
+import { MAX_PENDING_COMMANDS, MAX_RELAYED_COMMANDS, MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
+import { NOTHING } from './placeholder.ts';
+import type { Receiver } from './receiver.ts';
+import { ReplyQueue } from './reply-queue.ts';
+import { kindOf, type ReplyKind } from './reply-room.ts';
+import { REPLY_OF_READ, REPLY_OF_WRITE, REPLY_READY } from './reply-state.ts';
+import type { HostOf, TransportOf } from './session-host.ts';
+import { standaloneError, standaloneReply } from './standalone-errors.ts';
+
+/** The place of one command's reply. */
+interface Queued {
+  order: number;
+  state: number;
+  reply: Reply;
+  readonly command: DataCommand | LocalCommand;
+  readonly protocol: 2 | 3;
+  readonly silent: boolean;
+  readonly pushed: number;
+  readonly receiver: Receiver | null;
+  received(reply: Reply): Reply;
+}
+
+/** Whom the replies are for. */
+interface Addressee {
+  readonly clientId: number;
+  readonly isStandalone: boolean;
+  readonly isNode: boolean;
+  readonly noEvict: boolean;
+  readonly lastCommand: string;
+  readonly transport: Pick<TransportOf<never>, 'kind' | 'activate' | 'close'>;
+  gone: boolean;
+  closing: boolean;
+}
+
+/** One client's unanswered commands and unsent output. Replies leave in the order of the commands. */
+export class Replies<Client extends Addressee, Pending extends Queued> {
+  readonly client: Client;
+  readonly #host: HostOf<Client, Pending>;
+  readonly out: ReplyWriter = new ReplyWriter(this);
+  readonly #queue = new ReplyQueue<Pending>();
+  /** Of the replies that wait in the queue. */
+  #texts: SharedTexts | null = null;
+  /** Position of the first command that was dropped; 0: none was. */
+  #gap = 0;
+  /** Pending commands after which no more are read. */
+  #window = MAX_PENDING_COMMANDS;
+  /** Where each reply in `out` ends, for a transport that sends them one by one. */
+  #replyEnds: number[] | null = null;
+  /** The host already knows that there is something to send. */
+  isDirty = false;
+  /** Bytes of replies that the transport has and the client has not read. */
+  unread = 0;
+  /** With more unread bytes than this, commands and replies wait. */
+  maxUnread: number = MAX_UNREAD_REPLY_BYTES;
+  /** Collects what (UN)SUBSCRIBE confirms while it runs inside a transaction. */
+  confirmations: ReplyWriter | null = null;
+  /** The client's entry is being applied: its later reads must see all of that, woken commands included. */
+  isApplying = false;
+  /** Bytes of what was pushed and waits behind replies: nothing else bounds it. */
+  pushed = 0;
+  /** Of the reply that is being encoded. */
+  replyKind: ReplyKind = 'read';
+
+  constructor(client: Client, host: HostOf<Client, Pending>) {
+    this.client = client;
+    this.#host = host;
+  }
+
+  #markDirty(): void {
+    if (!this.isDirty) this.#host.dirty(this.client);
+  }
+
+  keepReplyEnds(): void {
+    this.#replyEnds = [];
+  }
+
+  takeReplyEnds(): readonly number[] {
+    const ends = this.#replyEnds ?? [];
+    this.#replyEnds = [];
+    return ends;
+  }
+
+  /** Commands without a reply yet. */
+  get pending(): number {
+    return this.#queue.length;
+  }
+
+  get first(): Pending | undefined {
+    return this.#queue.first;
+  }
+
+  /** No more commands are read until some are answered and their replies read. */
+  get isFull(): boolean {
+    return this.pending >= this.#window || this.leavesUnread;
+  }
+
+  /** The client must read replies before it gets more. */
+  get leavesUnread(): boolean {
+    return this.unread > this.maxUnread || this.out.length > this.maxUnread;
+  }
+
+  /** The client sends everything before it reads anything: its replies are produced all the same. */
+  answerUnread(): void {
+    this.maxUnread = Number.POSITIVE_INFINITY;
+    this.drain();
+  }
+
+  /** The client has read all that the transport had. */
+  taken(): void {
+    this.unread = 0;
+    this.maxUnread = MAX_UNREAD_REPLY_BYTES;
+    this.drain();
+  }
+
+  get hasWaitingRead(): boolean {
+    return this.#queue.firstRead() !== undefined;
+  }
+
+  /** Whether this node has yet to run one of the commands before this one. */
+  runsBefore(pending: Pending): boolean {
+    return this.#queue.hasOwnBefore(pending);
+  }
+
+  waitingReads(): Pending[] {
+    return this.#queue.reads();
+  }
+
+  /**
+   * Waiting reads behind every write of this session that may be in the log: any leader may run
+   * them. Reads before such a write run just before it is applied, or share its fate.
+   */
+  movableReads(): Pending[] {
+    return this.#queue.readsAfterLastWrite();
+  }
+
+  /** Turns an enqueued command into a read on this node. */
+  addRead(pending: Pending): void {
+    pending.state = REPLY_OF_READ;
+    this.#queue.noteRead(pending);
+  }
+
+  enqueue(pending: Pending): void {
+    this.#queue.push(pending);
+  }
+
+  /** For a command that another node answers. */
+  enqueueRelayed(pending: Pending): void {
+    this.#window = MAX_RELAYED_COMMANDS;
+    this.enqueue(pending);
+  }
+
+  /** No command that is still unanswered has run, so a push may pass them all. */
+  get mayPushEarly(): boolean {
+    const state = this.#queue.first?.state;
+    return state === undefined || state === REPLY_OF_READ || state === REPLY_OF_WRITE;
+  }
+
+  grants(bytes: number): boolean {
+    return this.#host.facts.replyRoom.grants(this, bytes);
+  }
+
+  grows(bytes: number): void {
+    this.#host.facts.replyRoom.grows(this, bytes);
+  }
+
+  write(reply: Reply, protocol: 2 | 3, kind: ReplyKind, to?: Pending): void {
+    if (this.client.gone) return;
+    this.replyKind = kind;
+    if (typeof reply === 'object' && isError(reply)) {
+      if (this.client.isStandalone) reply = standaloneError(reply, this.client.lastCommand);
+      this.#host.countError(reply);
+    } else if (this.client.isStandalone && reply instanceof EncodedReply)
+      reply = standaloneReply(reply, this.client.lastCommand);
+    const { length } = this.out;
+    try {
+      if (!this.out.fits(reply, protocol)) {
+        const refusal = this.#host.facts.replyRoom.refuse(this, replyBytes(reply));
+        this.out.write(withoutReplies(to?.command ?? NOTHING, reply, refusal), protocol);
+      }
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error;
+      this.#unsendable(length, error);
+      return;
+    }
+    this.#replyEnds?.push(this.out.length);
+    this.#markDirty();
+  }
+
+  /** A reply is larger than a buffer can be. Without it, later replies would be misattributed. */
+  #unsendable(length: number, error: RangeError): void {
+    this.out.length = length;
+    this.client.gone = true;
+    this.client.closing = true;
+    this.#host.complain(
+      `client ${this.client.clientId} closed: the reply to ${this.client.lastCommand} is too large: ${error.message}`,
+    );
+    this.client.transport.close();
+  }
+
+  /** A reply that was pending has arrived. */
+  finish(pending: Pending, raw: Reply): void {
+    const reply = pending.received(raw);
+    if (this.#queue.first !== pending || this.leavesUnread) {
+      this.#keep(pending, reply);
+      return;
+    }
+    // Though it is answered at once: otherwise commands behind waiting reads would wait forever.
+    pending.state = REPLY_READY;
+    this.#answer(pending, reply);
+    if (this.#queue.length > 0) this.drain();
+    else if (this.client.closing) this.#markDirty();
+  }
+
+  /** Leaves a command unanswered, and all behind it: the client would take the next reply for this one. */
+  drop(pending: Pending): void {
+    this.#gap ||= pending.order;
+    this.finish(pending, NOT_COMMITTED);
+  }
+
+  #keep(pending: Pending, reply: Reply): void {
+    this.#texts ??= new SharedTexts();
+    pending.reply = this.#texts.keep(reply);
+    pending.state = REPLY_READY;
+  }
+
+  #answer(pending: Pending, reply: Reply): void {
+    this.#queue.shift();
+    if (this.#queue.length === 0) this.#window = MAX_PENDING_COMMANDS;
+    if (this.#texts !== null && this.#queue.first?.state !== REPLY_READY) this.#texts = null;
+    this.pushed -= pending.pushed;
+    const isDropped = this.#gap !== 0 && pending.order >= this.#gap;
+    if (!pending.silent && !isDropped) {
+      const { length } = this.out;
+      this.write(reply, pending.protocol, kindOf(pending), pending);
+      this.#host.replied(pending, this.out.length - length);
+    }
+    // Nothing to send, but there is room to read on.
+    else this.#markDirty();
+  }
+
+  /** Answers, in order, as many commands as possible now. */
+  drain(): void {
+    for (;;) {
+      const pending = this.#queue.first;
+      if (pending === undefined) break;
+      if (this.leavesUnread) return;
+      if (pending.state === REPLY_READY) this.#answer(pending, pending.reply);
+      else if (
+        pending.state === REPLY_OF_READ &&
+        !this.isApplying &&
+        this.#host.readIsReady(pending)
+      ) {
+        pending.state = REPLY_READY;
+        const reply = this.#host.runRead(pending, pending.receiver === null);
+        this.#answer(pending, pending.received(reply));
+      } else return;
+    }
+    if (this.client.closing) this.#markDirty();
+  }
+
+  /**
+   * A write is about to be applied: reads queued before it must not see it. They may run with an
+   * unconfirmed barrier: the write was appended after they arrived, and a majority has it, so this
+   * node led when they arrived. `failure`: its fate is unknown, and they get this instead.
+   */
+  runReadsBefore(pending: Pending, failure: Reply = null): void {
+    for (;;) {
+      const earlier = this.#queue.firstRead();
+      if (earlier === undefined || earlier.order > pending.order) break;
+      this.#keep(earlier, earlier.received(failure ?? this.#host.runRead(earlier)));
+    }
+    if (this.#queue.first?.state === REPLY_READY) this.drain();
+  }
+}
