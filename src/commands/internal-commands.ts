@@ -23,6 +23,7 @@ import { setSubscribers } from './scripting/subscribers.ts';
 import { dropBatch, dropCheck } from './search/definition-commands.ts';
 import { indexPart } from './search/group-parts.ts';
 import { debugPopulate } from './server/debug-populate.ts';
+import { carryRules, surveyRules } from './slots/carried-keys.ts';
 import { placementCommands } from './slots/placement-entry.ts';
 import { servedSlots } from './slots/served.ts';
 import { slotEntry } from './slots/slot-entry.ts';
@@ -53,6 +54,8 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
     evict,
     slotEntry,
     ...placementCommands,
+    carryRules,
+    surveyRules,
     servedSlots,
     slotScan,
     indexPart,

@@ -221,6 +221,13 @@ export const RAFT_PARAMETERS: {
     legacy: ['reconnect-interval'],
     text: 'Pause before reconnecting to another node.',
   },
+  raftAutoPlacement: {
+    name: 'raft.auto-placement',
+    type: 'bool',
+    default: true,
+    change: 'any-time',
+    text: 'A node adds a placement rule for a prefix whose keys its scripts keep using across groups. With `no`, existing rules stay.',
+  },
   raftShardgroupUpdateInterval: {
     name: 'raft.shardgroup-update-interval',
     type: 'int',

@@ -98,6 +98,7 @@ export interface Settings
   readonly raftResponseTimeout: number;
   readonly raftProxyResponseTimeout: number;
   readonly raftReconnectInterval: number;
+  readonly raftAutoPlacement: boolean;
   readonly raftShardgroupUpdateInterval: number;
   readonly raftAppendReqMaxCount: number;
   readonly raftAppendReqMaxSize: number;

@@ -31,6 +31,11 @@ export class CrossGroupState {
   scope: Scope | null = null;
   /** The last entry that has locked for a write or decided one, or a later one. */
   writtenAt: LogIndex = NO_INDEX;
+  /**
+   * By the slot of an automatic rule: the keys that scripts have added, less those that they have
+   * deleted.
+   */
+  scriptKeys: Map<number, number> = new Map();
   /** Up to this entry any key may have changed: a snapshot was loaded, or the slot map has changed. */
   #knownFrom: LogIndex = NO_INDEX;
   #unversioned: Float64Array | null = null;
@@ -56,6 +61,7 @@ export class CrossGroupState {
       this.#now,
     );
     this.writtenAt = index;
+    this.scriptKeys = new Map();
     this.#unversioned = null;
   }
 

@@ -9,7 +9,10 @@ import { isNumber } from './struct.ts';
 
 /** What a script can do besides computing. */
 export interface ScriptHost {
-  /** Runs a command. The arguments are valid until it returns. `isDiscarded`: the script ignores the reply. */
+  /**
+   * Runs a command. The arguments are valid until it returns. `isDiscarded`: the script ignores the
+   * reply.
+   */
   call(args: Args, isDiscarded?: boolean): Reply;
   /** Whether the script's user may run this command; null: no such command. An error is raised. */
   allows(args: Args): boolean | ErrorReply | null;

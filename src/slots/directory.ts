@@ -1,5 +1,5 @@
 import { learn } from './hand-over.ts';
-import { isSamePlacement } from './placement.ts';
+import { hasSameManualRules, isSamePlacement } from './placement.ts';
 import { formatRanges, overlap, type SlotRange, segments, within, without } from './ranges.ts';
 import {
   type GroupNode,
@@ -173,6 +173,8 @@ export function conflict(ours: News, theirs: News): string | null {
 export function rulesConflict(ours: SlotState, theirs: News, sender: string | null): string | null {
   if (isSamePlacement(ours.placement, theirs.placement)) return null;
   const [own, other] = [ours.placement?.version ?? 0, theirs.placement?.version ?? 0];
+  // The older side adopts automatic rules, as it does the moves that it has missed.
+  if (own !== other && hasSameManualRules(ours.placement, theirs.placement)) return null;
   const older = own > other ? sender : ours.self;
   if (!newest(ours.ranges, theirs.ranges).some(({ group }) => group === older)) return null;
   return (

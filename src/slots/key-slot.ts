@@ -56,6 +56,13 @@ export function slotOfKey(key: string): number {
   return crc % SLOTS;
 }
 
+/** Returns the key's hash tag, or the whole key if it has none. */
+export function hashedPart(key: string): string {
+  const open = key.indexOf('{');
+  const close = open === -1 ? -1 : key.indexOf('}', open + 1);
+  return close > open + 1 ? key.slice(open + 1, close) : key;
+}
+
 function indexOf(buffer: Uint8Array, byte: number, start: number, end: number): number {
   for (let i = start; i < end; i++) if (buffer[i] === byte) return i;
   return -1;

@@ -1,12 +1,20 @@
 /** Placement rules give all keys of a database, or with a prefix, one slot: see SPEC.md. */
-import { keySlot, NO_SLOT, slotOfKey } from './key-slot.ts';
+import { hashedPart, keySlot, NO_SLOT, slotOfKey } from './key-slot.ts';
 
+/** Of an operator. */
 export const MAX_RULES = 64;
+export const MAX_AUTOMATIC_RULES = 32;
+export const MAX_SPREAD_PREFIXES = 128;
 export const MAX_PREFIX_BYTES = 128;
 
 /** The keys that a rule is about. A prefix is a byte string, and holds in every database without a rule. */
 export type Scope = { readonly db: number } | { readonly prefix: string };
-export type Rule = Scope & { readonly slot: number };
+export type Rule = Scope & {
+  readonly slot: number;
+  /** A node has added it, from level 4 on. Its prefix is compared with a key's hash tag, if that has one. */
+  readonly isAutomatic?: true;
+};
+export type PrefixRule = Extract<Rule, { readonly prefix: string }>;
 /** A rule that would have given one slot to so many sampled commands. */
 export type Suggestion = Scope & { readonly samples: number };
 
@@ -17,6 +25,8 @@ export interface Placement {
   /** Added to the epoch in what WATCH keeps, so that this rises for a key that changes its slot. */
   readonly epochShift: number;
   readonly rules: readonly Rule[];
+  /** From level 4 on: prefixes whose rules were dropped. No automatic rule may overlap them. */
+  readonly spread?: readonly string[];
 }
 
 export const NO_PLACEMENT: Placement = { version: 0, epochShift: 0, rules: [] };
@@ -25,22 +35,53 @@ export function isSamePlacement(a: Placement = NO_PLACEMENT, b: Placement = NO_P
   return a === b || JSON.stringify(a) === JSON.stringify(b);
 }
 
-type PrefixRule = Extract<Rule, { readonly prefix: string }>;
+export function automaticRules({ rules }: Placement = NO_PLACEMENT): PrefixRule[] {
+  return rules.filter((rule): rule is PrefixRule => rule.isAutomatic === true);
+}
+
+export function hasSameAutomaticRules(a?: Placement, b?: Placement): boolean {
+  return JSON.stringify(automaticRules(a)) === JSON.stringify(automaticRules(b));
+}
+
+/** Whether the two are the same, or differ only by what automatic placement does. */
+export function hasSameManualRules(
+  a: Placement = NO_PLACEMENT,
+  b: Placement = NO_PLACEMENT,
+): boolean {
+  if (a === b || !(needsFourthLevel(a) || needsFourthLevel(b))) return isSamePlacement(a, b);
+  const manual = ({ rules }: Placement): string =>
+    JSON.stringify(rules.filter(({ isAutomatic }) => isAutomatic !== true));
+  return manual(a) === manual(b);
+}
+
+/** Whether it has fields that release 0.3 does not know. */
+export function needsFourthLevel(placement: Placement = NO_PLACEMENT): boolean {
+  return placement.spread !== undefined || automaticRules(placement).length > 0;
+}
+
+const OPEN_BRACE = 0x7b;
 const NONE: readonly PrefixRule[] = [];
 
 /** Rules, prepared for finding the slot of a key. */
 export class RuleTable {
   readonly #databases: Map<number, number> = new Map();
   readonly #byFirstByte: (readonly PrefixRule[])[] = new Array(256).fill(NONE);
+  readonly #automaticSlots: Set<number> = new Set();
 
   constructor(rules: readonly Rule[]) {
     for (const rule of rules) {
+      if (rule.isAutomatic === true) this.#automaticSlots.add(rule.slot);
       if ('db' in rule) this.#databases.set(rule.db, rule.slot);
       else {
         const first = rule.prefix.charCodeAt(0);
         this.#byFirstByte[first] = [...(this.#byFirstByte[first] ?? NONE), rule];
       }
     }
+  }
+
+  /** Whether an automatic rule sends keys to this slot. */
+  isAutomatic(slot: number): boolean {
+    return this.#automaticSlots.has(slot);
   }
 
   /** {@link NO_SLOT}: the database has no rule. */
@@ -52,9 +93,19 @@ export class RuleTable {
   keptSlot(db: number, key: string): number {
     const whole = this.slotOfDatabase(db);
     if (whole !== NO_SLOT || key === '') return whole;
-    for (const { prefix, slot } of this.#byFirstByte[key.charCodeAt(0)] ?? NONE)
-      if (key.startsWith(prefix)) return slot;
-    return NO_SLOT;
+    const rule = this.#ruleOf(key);
+    if (rule !== undefined && rule.isAutomatic !== true) return rule.slot;
+    if (this.#automaticSlots.size === 0) return NO_SLOT;
+    // So an automatic rule never parts keys that have the same hash tag.
+    const hashed = hashedPart(key);
+    const automatic = hashed === key ? rule : this.#ruleOf(hashed);
+    return automatic?.isAutomatic === true ? automatic.slot : NO_SLOT;
+  }
+
+  #ruleOf(name: string): PrefixRule | undefined {
+    for (const rule of this.#byFirstByte[name.charCodeAt(0)] ?? NONE)
+      if (name.startsWith(rule.prefix)) return rule;
+    return undefined;
   }
 
   slotOf(db: number, key: string): number {
@@ -66,6 +117,8 @@ export class RuleTable {
   slotAt(db: number, bytes: Uint8Array, start: number, end: number): number {
     const whole = this.slotOfDatabase(db);
     if (whole !== NO_SLOT) return whole;
+    if (this.#automaticSlots.size > 0 && hasBrace(bytes, start, end))
+      return this.slotOf(db, Buffer.from(bytes.subarray(start, end)).latin1Slice());
     for (const { prefix, slot } of this.#byFirstByte[bytes[start] ?? 0] ?? NONE) {
       if (prefix.length > end - start) continue;
       let same = 1;
@@ -80,4 +133,9 @@ export class RuleTable {
     const rules = this.#byFirstByte[start.charCodeAt(0)] ?? NONE;
     return rules.some(({ prefix }) => prefix.startsWith(start));
   }
+}
+
+function hasBrace(bytes: Uint8Array, start: number, end: number): boolean {
+  for (let i = start; i < end; i++) if (bytes[i] === OPEN_BRACE) return true;
+  return false;
 }

@@ -3,6 +3,7 @@ import { slotOfKey } from './key-slot.ts';
 import {
   MAX_PREFIX_BYTES,
   MAX_RULES,
+  MAX_SPREAD_PREFIXES,
   NO_PLACEMENT,
   type Placement,
   type Rule,
@@ -37,7 +38,10 @@ export function ruleFor(rules: readonly Rule[], scope: Scope): Rule | undefined 
   return rules.find((rule) => scopeText(rule) === scopeText(scope));
 }
 
-/** The rules after a change, or why it is invalid. What is so already is no error, and keeps their number. */
+/**
+ * The rules after a change, or why it is invalid. What is so already is no error. Automatic rules give
+ * way.
+ */
 export function changedRules(
   before: readonly Rule[],
   { action, scopes, slot }: RuleChange,
@@ -46,20 +50,21 @@ export function changedRules(
     const dropped = new Set(scopes.map(scopeText));
     return before.filter((rule) => !dropped.has(scopeText(rule)));
   }
-  const rules = [...before];
+  let rules = [...before];
   for (const scope of scopes) {
     const known = ruleFor(rules, scope);
-    if (known !== undefined) {
+    rules = rules.filter((rule) => !(rule.isAutomatic === true && overlap(rule, scope)));
+    if (known !== undefined && known.isAutomatic !== true) {
       if (slot === undefined || slot === known.slot) continue;
       return `${scopeText(scope)} is kept in slot ${known.slot}. Drop that rule first`;
     }
     const why = 'prefix' in scope ? whyInvalid(rules, scope.prefix) : null;
     if (why !== null) return why;
-    if (rules.length === MAX_RULES)
+    if (rules.filter(({ isAutomatic }) => isAutomatic !== true).length === MAX_RULES)
       return `a cluster has at most ${MAX_RULES} rules. Drop some, or use shorter prefixes`;
     rules.push({
       ...scope,
-      slot: slot ?? slotOfKey('db' in scope ? `db${scope.db}` : scope.prefix),
+      slot: slot ?? known?.slot ?? slotOfKey('db' in scope ? `db${scope.db}` : scope.prefix),
     });
   }
   return rules;
@@ -68,13 +73,40 @@ export function changedRules(
 function whyInvalid(rules: readonly Rule[], prefix: string): string | null {
   if (prefix === '' || prefix.length > MAX_PREFIX_BYTES)
     return `a prefix has 1 to ${MAX_PREFIX_BYTES} bytes, not ${prefix.length}`;
-  const rival = rules.find(
-    (rule) =>
-      'prefix' in rule && (rule.prefix.startsWith(prefix) || prefix.startsWith(rule.prefix)),
-  );
+  const rival = rules.find((rule) => overlap(rule, { prefix }));
   return rival === undefined
     ? null
     : `${scopeText({ prefix })} overlaps ${scopeText(rival)}. Keep only one of them`;
+}
+
+function overlap(a: Scope, b: Scope): boolean {
+  return (
+    'prefix' in a &&
+    'prefix' in b &&
+    (a.prefix.startsWith(b.prefix) || b.prefix.startsWith(a.prefix))
+  );
+}
+
+/** Whether a node may add a rule for this prefix. That replaces automatic rules for longer ones. */
+export function mayPlace(placement: Placement | undefined, prefix: string): boolean {
+  const { rules, spread = [] } = placement ?? NO_PLACEMENT;
+  // A full list may lack a prefix that an operator has dropped.
+  if (spread.length >= MAX_SPREAD_PREFIXES) return false;
+  const givesWay = (rule: Rule): boolean =>
+    rule.isAutomatic === true && 'prefix' in rule && rule.prefix.length > prefix.length;
+  const rivals = [
+    ...rules.filter((rule) => !givesWay(rule)),
+    ...spread.map((other) => ({ prefix: other })),
+  ];
+  return !rivals.some((rival) => overlap(rival, { prefix }));
+}
+
+/** Records that these rules were dropped, so that no node brings them back. */
+export function withSpread(placement: Placement, dropped: readonly Scope[]): Placement {
+  const prefixes = dropped.flatMap((scope) => ('prefix' in scope ? [scope.prefix] : []));
+  if (prefixes.length === 0) return placement;
+  const spread = [...new Set([...(placement.spread ?? []), ...prefixes])];
+  return { ...placement, spread: spread.slice(0, MAX_SPREAD_PREFIXES) };
 }
 
 /** The shift rises by more than any two epochs differ, so a key's sum rises whichever slot it gets. */
@@ -90,5 +122,10 @@ export function nextPlacement(
     (epoch, i) => (epochs[i + 1] ?? (epochs[0] ?? 0) + WATCHED_EPOCHS) - epoch,
   );
   const span = WATCHED_EPOCHS - Math.max(0, ...gaps);
-  return { version: placement.version + 1, epochShift: placement.epochShift + span + 1, rules };
+  return {
+    ...placement,
+    version: placement.version + 1,
+    epochShift: placement.epochShift + span + 1,
+    rules,
+  };
 }

@@ -30,8 +30,11 @@ export class SlotView {
   /** The slot of all keys that begin with `start`; {@link NO_SLOT}: they have several. */
   slotOfAll(db: number, start: string): number {
     const kept = this.rules?.keptSlot(db, start) ?? NO_SLOT;
+    const hasTag = /^[^{]*\{[^}]+\}/.test(start);
+    // Under an automatic rule, a hash tag in the rest of the name would decide.
+    if (!hasTag && kept !== NO_SLOT && this.slotOf(db, `${start}{x}`) !== kept) return NO_SLOT;
     if (kept !== NO_SLOT || this.rules?.hasPrefixUnder(start) === true) return kept;
-    return /^[^{]*\{[^}]+\}/.test(start) ? slotOfKey(start) : NO_SLOT;
+    return hasTag ? slotOfKey(start) : NO_SLOT;
   }
 
   serves(slot: number): boolean {

@@ -1,5 +1,7 @@
 /** Files beyond the usual length, and why a split would not help. */
-export const LONG_FILES: Readonly<Record<string, string>> = {};
+export const LONG_FILES: Readonly<Record<string, string>> = {
+  'src/config/parameters-raft.ts': 'It is one table, without logic.',
+};
 
 /** The same for functions, by file and name. */
 export const LONG_FUNCTIONS: Readonly<Record<string, string>> = {};
@@ -97,6 +99,7 @@ export const JSON_PARSERS: Readonly<Record<string, number>> = {
   'src/commands/scripting/libraries.ts': 2,
   'src/commands/search/catalog.ts': 2,
   'src/commands/search/contents/search-index.ts': 1,
+  'src/commands/slots/carried-keys.ts': 1,
   'src/commands/slots/placement-entry.ts': 2,
   'src/commands/slots/slot-entry.ts': 1,
   'src/keyspace/keyspace.ts': 1,

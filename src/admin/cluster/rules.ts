@@ -60,7 +60,7 @@ export function ruleReports(cluster: Cluster): RuleReport[] {
 
 export function ruleText(rule: RuleReport): string {
   const where = rule.group === null ? '' : ` of group ${shortId(rule.group)}`;
-  return `rule: ${scopeText(rule)} is kept in slot ${rule.slot}${where}`;
+  return `rule: ${scopeText(rule)} is kept in slot ${rule.slot}${where}${rule.isAutomatic ? ' (automatic)' : ''}`;
 }
 
 /** Groups with slots differ for a moment during a change, or because one has gone back in time. */

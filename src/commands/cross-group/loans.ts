@@ -39,9 +39,14 @@ export function memoryOf(keyspace: Keyspace, keys: readonly KeyName[]): number {
 
 export class LoanTooLarge extends Overspent {}
 
-/** Throws if so much may not cross. A small heap lowers the limit. */
-export function requireLendable({ entryBytes = LIMITS.lentBytes }: Keyspace, bytes: number): void {
-  const limit = Math.min(entryBytes, LIMITS.lentBytes);
+/** A small heap lowers the limit. */
+export function lendableBytes({ entryBytes = LIMITS.lentBytes }: Keyspace): number {
+  return Math.min(entryBytes, LIMITS.lentBytes);
+}
+
+/** Throws if so much may not cross. */
+export function requireLendable(keyspace: Keyspace, bytes: number): void {
+  const limit = lendableBytes(keyspace);
   if (bytes <= limit) return;
   throw new LoanTooLarge(
     `the command would copy at least ${bytes} bytes between groups, and the limit is ${limit}. ${KEEP_TOGETHER}`,

@@ -36,8 +36,8 @@ export class LockedOut extends Overspent {
 }
 
 /**
- * Watches the keys that the steps of a part use. If any is missing, the run is rolled back. From level 4 on, a
- * script is stopped before it gets a reply that depends on such a key.
+ * Watches the keys that the steps of a part use. If any is missing, the run is rolled back. From level
+ * 4 on, a script is stopped before it gets a reply that depends on such a key.
  */
 export class KeyScope implements Scope {
   readonly #keyspace: Keyspace;
@@ -101,6 +101,11 @@ export class KeyScope implements Scope {
 
   replaced(db: number): void {
     for (const key of this.loansIn(db)) this.changed(db, key);
+  }
+
+  /** The first key that a script has used. */
+  get firstKey(): string | undefined {
+    return this.#trace?.keys[0]?.key;
   }
 
   get hasMissed(): boolean {

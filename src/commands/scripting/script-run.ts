@@ -4,7 +4,7 @@ import { Journal } from '../../keyspace/undo/journal.ts';
 import type { Script, Scripts } from '../../lua/scripts.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { CommandLookup, RunContext } from '../command.ts';
-import { LockedOut } from '../cross-group/scope.ts';
+import { LockedOut, scopeOf } from '../cross-group/scope.ts';
 import { OOM } from '../errors.ts';
 import { spendOnScript } from './costs.ts';
 import { CommandHost, NeedsLeader } from './host.ts';
@@ -59,9 +59,11 @@ export class ScriptEngine {
     if (mustRead && key !== undefined && context.keyspace.crossGroup.ledger.hasLocks)
       host.declaredSlot = context.db.slotOf(key);
     const journal = mustRead ? undefined : journalAmidLocks(context);
+    const { size } = context.db;
     try {
       const reply = this.scripts(context.keyspace.level).run(script, host);
       host.finish(reply);
+      if (context.db.size !== size) countKeys(context, key, context.db.size - size);
       journal?.commit();
       return reply;
     } catch (error) {
@@ -71,6 +73,20 @@ export class ScriptEngine {
       throw error;
     }
   }
+}
+
+/** Automatic placement keeps a rule only while its keys come from scripts. */
+function countKeys(
+  { keyspace, db }: RunContext,
+  declared: string | undefined,
+  added: number,
+): void {
+  const rules = keyspace.slots?.rules ?? null;
+  if (rules === null) return;
+  const key = declared ?? scopeOf(keyspace)?.firstKey ?? '';
+  const slot = rules.slotOf(db.index, key);
+  const { scriptKeys } = keyspace.crossGroup;
+  if (rules.isAutomatic(slot)) scriptKeys.set(slot, (scriptKeys.get(slot) ?? 0) + added);
 }
 
 /** While the group has locks, a script may meet one, and must then have had no effect. */

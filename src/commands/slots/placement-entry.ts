@@ -1,9 +1,16 @@
 /** What entries do to the placement rules, from feature level 3 on: see `slots/SPEC.md`. */
-import { SECOND_LEVEL } from '../../base/feature-level.ts';
+import { FOURTH_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { dropArrival, sweepable } from '../../slots/hand-over.ts';
-import { MAX_PREFIX_BYTES, type Placement, RuleTable } from '../../slots/placement.ts';
+import {
+  hasSameAutomaticRules,
+  hasSameManualRules,
+  MAX_PREFIX_BYTES,
+  needsFourthLevel,
+  type Placement,
+  RuleTable,
+} from '../../slots/placement.ts';
 import {
   ALL_SLOTS,
   formatRanges,
@@ -15,7 +22,9 @@ import {
 import { nameText, nextPlacement, STRANDED } from '../../slots/rule-changes.ts';
 import { heldBy, type SlotState } from '../../slots/state.ts';
 import { wholeState } from '../../slots/unsharding.ts';
+import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand } from '../command.ts';
+import { storeKeys } from '../cross-group/loans.ts';
 import { entryExclusion } from '../load/exclusions.ts';
 
 export const CHECK_RULES = 'raft.rules-check';
@@ -54,7 +63,7 @@ export function rulesRefusal(
   return entryExclusion(keyspace, 'new-rules');
 }
 
-interface Reslotted {
+export interface Reslotted {
   readonly db: number;
   readonly key: string;
   readonly from: number;
@@ -76,6 +85,38 @@ function* reslotted(
       }
     }
   }
+}
+
+function byName(a: Reslotted, b: Reslotted): number {
+  return a.db - b.db || (a.key < b.key ? -1 : 1);
+}
+
+/** The keys of this group's own slots that get another, in the same order on all nodes. */
+export function reslottedKeys(
+  keyspace: Keyspace,
+  state: SlotState,
+  next: Placement | undefined,
+): Reslotted[] {
+  return [...reslotted(keyspace, heldBy(state, state.self), next)].sort(byName);
+}
+
+/**
+ * Deletes the keys that go to another group, and writes the others anew, so that indexes notice their
+ * slots.
+ */
+function reslot(keyspace: Keyspace, state: SlotState, next: Placement | undefined): void {
+  const messages = keyspace.outbox.length;
+  for (const { db, key, to } of reslottedKeys(keyspace, state, next)) {
+    const database = keyspace.database(db);
+    const stays = rangeAt(state.ranges, to)?.group === state.self;
+    const value = stays ? database.lookupWrite(key) : undefined;
+    const deadline = database.deadline(key);
+    database.delete(key, 0);
+    if (value === undefined) continue;
+    database.set(key, value, 0);
+    if (deadline !== undefined) database.expireAt(key, deadline, 0);
+  }
+  keyspace.outbox.truncate(messages);
 }
 
 /** It names the least such key, so that all nodes answer alike. */
@@ -104,8 +145,9 @@ export function setPlacement(
 ): SlotState {
   const { placement: _, ...rest } = before.arrivals.reduce<SlotState>(dropArrival, before);
   const strays = [...reslotted(keyspace, sweepable(rest), placement)];
-  strays.sort((a, b) => a.db - b.db || (a.key < b.key ? -1 : 1));
+  strays.sort(byName);
   for (const { db, key } of strays) keyspace.database(db).delete(key);
+  if (!hasSameAutomaticRules(before.placement, placement)) reslot(keyspace, rest, placement);
   const state = { ...rest, ...(placement && { placement }) };
   keyspace.setSlots(state);
   return state;
@@ -122,11 +164,17 @@ export function setRulesAlone(keyspace: Keyspace, cluster: string, placement: Pl
   return OK;
 }
 
-/** A group without slots takes no part in a change, and hears of it later. */
-export function learnsRules({ level, slots }: Keyspace, heard: Placement): boolean {
+/**
+ * A group without slots takes no part in a change, and hears of it later. One with slots has a lock
+ * until it has applied the change. If it has none, it was restored or recovered from before that.
+ */
+export function learnsRules({ level, slots, crossGroup }: Keyspace, heard: Placement): boolean {
   if (slots === null || level <= SECOND_LEVEL || heard.version <= slots.rulesVersion) return false;
   const { state } = slots;
-  return !slots.isMoving && state.external === undefined && heldBy(state, state.self).length === 0;
+  if (slots.isMoving || state.external !== undefined) return false;
+  if (level < FOURTH_LEVEL && needsFourthLevel(heard)) return false;
+  if (heldBy(state, state.self).length === 0) return true;
+  return !crossGroup.ledger.hasLocks && hasSameManualRules(state.placement, heard);
 }
 
 const COMMON = {
@@ -152,16 +200,20 @@ export const placementCommands: readonly DataCommand[] = [
       return rulesRefusal(keyspace, state, next) ?? strandedRefusal(keyspace, state, next) ?? OK;
     },
   }),
-  dataCommand<Placement>({
+  dataCommand<{ readonly next: Placement; readonly parcels: readonly string[] }>({
     ...COMMON,
+    arity: -2,
+    syntax: 'placement [keys ...]',
     name: SET_RULES,
     kind: 'write',
     flags: ['write', 'admin'],
-    summary: 'Replaces the placement rules.',
+    summary:
+      'Replaces the placement rules. From level 4 on, it stores the keys that these bring here.',
     effect: null,
-    parse: (args) => JSON.parse(args.string(1)),
-    run({ keyspace }, next): Reply {
+    parse: (args) => ({ next: JSON.parse(args.string(1)), parcels: readStrings(args, 2) }),
+    run({ keyspace }, { next, parcels }): Reply {
       if (keyspace.slots !== null) setPlacement(keyspace, keyspace.slots.state, next);
+      for (const keys of parcels) storeKeys(keyspace, Buffer.from(keys, 'latin1'));
       return OK;
     },
   }),

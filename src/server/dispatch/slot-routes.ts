@@ -72,7 +72,7 @@ export function routeBySlot(
   const isOpen = slots.serves(slot) && !groups.moves.holds(slot);
   // The client's node sends it on to the slot's next group.
   if (session.transport.kind === 'proxy') return isOpen || !replica.servesReads ? null : BOUNCE;
-  if (groups.policy.isPlain(session)) {
+  if (groups.policy.proxiesSlot(session, slot)) {
     return isOpen && replica.isLeader && session.proxied?.isIdle !== false ? null : PROXY;
   }
   if (slots.holder(slot) !== slots.state.self) {
@@ -187,7 +187,7 @@ export function refuseQueued(
   const mayStay =
     slot === NO_SLOT ||
     slots.holder(slot) === slots.state.self ||
-    groups.policy.isPlain(session) ||
+    groups.policy.proxiesSlot(session, slot) ||
     groups.policy.asksLeader(session, slot);
   return mayStay || groups.shardGroups.admits(slots, session, slot, false)
     ? null

@@ -32,6 +32,7 @@ import { GroupSessions } from './keyspace/group-session.ts';
 import { Migrations } from './migrate/migrations.ts';
 import { Intake } from './moves/intake.ts';
 import { Moves } from './moves/moves.ts';
+import { AutoPlacement } from './placement/auto-placement.ts';
 import { ruleRequest } from './placement/rule-requests.ts';
 import { Suggestions } from './placement/suggestions.ts';
 import { GroupLinks } from './proxy/group-links.ts';
@@ -157,6 +158,12 @@ export class Groups implements LocalGroups {
     host.replyHook = (pending, reply) =>
       (pending.isPatient && policy.resumes(pending, reply)) ||
       (definitions.isComplete && definitions.delays(pending, reply));
+    this.#watchKeys(host);
+  }
+
+  #watchKeys(host: GroupsHost): void {
+    const placement = new AutoPlacement(host, this);
+    this.suggestions.onScript = (keys) => placement.note(keys);
     host.events.memberTick.add(() => this.#warnOfCrossSlot());
     host.events.memberTick.add(() => this.suggestions.refill());
   }

@@ -5,7 +5,12 @@
 
 import type { SchemaName } from '../../base/peer-json/read.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
-import { MAX_PREFIX_BYTES, MAX_RULES } from '../../slots/placement.ts';
+import {
+  MAX_AUTOMATIC_RULES,
+  MAX_PREFIX_BYTES,
+  MAX_RULES,
+  MAX_SPREAD_PREFIXES,
+} from '../../slots/placement.ts';
 import { MAX_OWN_ADDRESSES, MAX_SERVERS } from './bounds.ts';
 import {
   GROUP_IDENTITY,
@@ -65,8 +70,16 @@ const RECORD = object(
   { cluster: GROUP },
 );
 const PREFIX = { type: 'string', minLength: 1, maxLength: MAX_PREFIX_BYTES };
-const RULE = { oneOf: [object({ db: COUNT, slot: SLOT }), object({ prefix: PREFIX, slot: SLOT })] };
-const PLACEMENT = object({ version: COUNT, epochShift: COUNT, rules: list(RULE, MAX_RULES) });
+const RULE = {
+  oneOf: [
+    object({ db: COUNT, slot: SLOT }),
+    object({ prefix: PREFIX, slot: SLOT }, { isAutomatic: { enum: [true] } }),
+  ],
+};
+const PLACEMENT = object(
+  { version: COUNT, epochShift: COUNT, rules: list(RULE, MAX_RULES + MAX_AUTOMATIC_RULES) },
+  { spread: list(PREFIX, MAX_SPREAD_PREFIXES) },
+);
 const PROCESS: Record<string, Schema> = {
   name: { type: 'string', minLength: 40, maxLength: 40 },
   runId: { type: 'string', maxLength: 64 },

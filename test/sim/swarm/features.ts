@@ -30,6 +30,7 @@ import { crossPipelines } from './clients/cross-group/pipelines.ts';
 import { crossQueues } from './clients/cross-group/queues.ts';
 import { crossReplies } from './clients/cross-group/replies.ts';
 import { crossSearch } from './clients/cross-group/search.ts';
+import { autoPlacement } from './clients/cross-group/tallies.ts';
 import { crossTokens } from './clients/cross-group/tokens.ts';
 import { crossVectors } from './clients/cross-group/vectors.ts';
 import { crossVisitors } from './clients/cross-group/visitors.ts';
@@ -74,7 +75,7 @@ import { SETTINGS as GENERAL_SETTINGS } from './settings.ts';
 export const SETTINGS = [...GENERAL_SETTINGS, ...DEPLOYMENTS.settings, ADVANCE_SETTING];
 
 const CROSS_GROUP: readonly Feature[] = [
-  ...[crossBank, crossBatches, crossFlushes, crossTokens, crossQueues, crossSearch],
+  ...[crossBank, crossBatches, crossFlushes, crossTokens, crossQueues, crossSearch, autoPlacement],
   ...[crossPipelines, crossMessages, crossDeadlines, crossFamilies, crossModelled],
   ...[crossReplies, crossLeases, crossVisitors],
   subscribers,

@@ -2,7 +2,7 @@ import { fail } from '../../../base/assert.ts';
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import { HashValue } from '../../../keyspace/hash/value.ts';
 import type { Database, Keyspace } from '../../../keyspace/keyspace.ts';
-import { isSamePlacement, type Placement } from '../../../slots/placement.ts';
+import { hasSameManualRules, type Placement } from '../../../slots/placement.ts';
 import { MIN_ENTRY_BYTES } from '../../budget.ts';
 import { type Field, readSchema, type Schema } from '../schema.ts';
 import { Column, type Meter, NONE } from '../tables/column.ts';
@@ -71,7 +71,7 @@ export class SearchIndex implements Meter {
   #unvisited: number;
   /** A flush replaces them. */
   readonly #pages: object;
-  readonly #placement: Placement | undefined;
+  #placement: Placement | undefined;
   #latestClock = 0;
   #hasOverflowed = false;
   /** No document was indexed after this entry. */
@@ -97,7 +97,11 @@ export class SearchIndex implements Meter {
   get isObsolete(): boolean {
     if (this.#hasOverflowed || this.#keyspace.database(0).pages !== this.#pages) return true;
     if (this.keys.size < FEW_DOCUMENTS && this.keys.lastId > MANY_DOCUMENTS) return true;
-    return !isSamePlacement(this.#placement, this.#keyspace.slots?.state.placement);
+    // An automatic rule writes the keys anew whose slots it changes.
+    const placement = this.#keyspace.slots?.state.placement;
+    if (!hasSameManualRules(this.#placement, placement)) return true;
+    this.#placement = placement;
+    return false;
   }
 
   /** The part of the backlog that writes have caused. {@link step} takes it first. */

@@ -28,7 +28,7 @@ import { operation, type Word } from './work.ts';
 
 export interface CoordinatorParts {
   readonly store: SlotStore;
-  readonly suggestions: { note(keys: readonly KeyName[]): void };
+  readonly suggestions: { note(keys: readonly KeyName[], isScript: boolean): void };
 }
 
 /** Runs the commands of the standalone port that are not confined to one slot: see slots/commit/SPEC.md. */
@@ -83,7 +83,8 @@ export class Coordinator implements Cluster, Destination {
   }
 
   get view(): SlotView {
-    return this.#others.store.routes ?? this.#lastView ?? fail('a transaction has a slot map');
+    this.#lastView = this.#others.store.routes ?? this.#lastView;
+    return this.#lastView ?? fail('a transaction has a slot map');
   }
 
   get electionTimeout(): number {
@@ -166,7 +167,7 @@ export class Coordinator implements Cluster, Destination {
   }
 
   #count(
-    { plan, pending, transaction }: Job,
+    { plan, pending, transaction, work }: Job,
     { sentAt, body }: ProxiedCommand,
     reply: Reply,
   ): void {
@@ -176,7 +177,8 @@ export class Coordinator implements Cluster, Destination {
     if (!isSpread) this.counters.oneGroup++;
     else {
       this.counters[pending.command.kind === 'read' ? 'reads' : 'writes']++;
-      this.#others.suggestions.note(plan.keys.concat(found));
+      const isScript = work.operations.some(({ command }) => command.runsOthers === true);
+      this.#others.suggestions.note(plan.keys.concat(found), isScript);
     }
     host.pubsub.tracking.hasReadElsewhere(pending, host.table, body);
     // This node counts the steps that it runs itself.

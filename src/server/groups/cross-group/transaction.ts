@@ -28,9 +28,11 @@ import {
 import {
   type GroupAnswer,
   type GroupPart,
+  type Operation,
   OWN_READ,
   operation,
   type Steps,
+  type Word,
   type Work,
 } from './work.ts';
 
@@ -182,7 +184,46 @@ export class Transaction {
     return yield* aborted(attempt, result ?? AGAIN);
   }
 
-  #attempt({ home, hasWrites }: Plan): Attempt<GroupPart, GroupAnswer> {
+  /**
+   * Locks all slots, and runs `check` in each group that has any. From their replies, `commands` makes the
+   * internal write that each group commits.
+   */
+  *exchange(
+    check: Operation,
+    commands: (replies: ReadonlyMap<string, Reply>) => Map<string, Word[]> | Result,
+  ): Steps<Result> {
+    const plan = this.plan({ operations: [{ ...check, isForAll: true, isCheck: true }] });
+    const { home, unserved } = plan;
+    if (unserved !== null) return { kind: 'later', error: unserved };
+    this.isOrdered = true;
+    const attempt = this.#attempt({ home, hasWrites: true });
+    const timeout = this.#lockTimeout * this.#cluster.electionTimeout;
+    const parts = new Map<string, GroupPart>();
+    for (const [group, part] of plan.parts)
+      parts.set(group, { ...part, isShared: false, timeout, letsExpire: true });
+    let failure = yield* this.#lock(attempt, plan, parts);
+    if (failure === null) {
+      const found = [...attempt.prepared];
+      if (found.some(([, answer]) => isOversized(answer)))
+        return yield* aborted(attempt, OVERSIZED);
+      const writes = commands(
+        new Map(found.map(([group, { replies }]) => [group, replies[0] ?? null])),
+      );
+      if ('kind' in writes) return yield* aborted(attempt, writes);
+      for (const [group, part] of parts) {
+        const steps = [{ db: 0, words: writes.get(group) ?? [] }];
+        parts.set(group, { ...part, terms: { ...part.terms, checks: 0 }, steps });
+      }
+      failure = yield* attempt.prepare(new Map([...parts].filter(([group]) => group !== home)));
+      failure ??= yield* attempt.decide(parts.get(home) as GroupPart);
+      if (failure.status === 'ok') return yield* committed(attempt, plan, failure, null);
+      if (attempt.isInDoubt) return inDoubt(attempt, failure, null);
+    }
+    yield* attempt.abort();
+    return yield* this.failed(plan, failure);
+  }
+
+  #attempt({ home, hasWrites }: Pick<Plan, 'home' | 'hasWrites'>): Attempt<GroupPart, GroupAnswer> {
     const { isOrdered } = this;
     return new Attempt({
       id: this.#cluster.newId(),

@@ -27,6 +27,8 @@ import { type Part, type Policy, policyOf } from './merging.ts';
 
 /** Milliseconds between two attempts while slots change hands. */
 const RETRY_DELAY = 10;
+/** Rules that still differ after so many attempts are those of a restored group, and move no keys. */
+const MAX_RESTARTS = 10;
 const ALL_SLOTS: readonly SlotRange[] = [{ first: 0, last: SLOTS - 1 }];
 const SERVED: Step = { command: servedSlots, body: encodeCommand([servedSlots.name]) };
 const TOO_OLD = new ErrorReply(
@@ -89,6 +91,9 @@ class AllGroupsCommand {
   readonly #deadline: number;
   #answers: Answer[] = [];
   #hasWritten = false;
+  /** The versions of the placement rules under which the groups have answered. */
+  readonly #versions: Set<Reply> = new Set();
+  #restarts = 0;
   #missing: readonly SlotRange[] = ALL_SLOTS;
 
   constructor(parts: AllGroupsParts, pending: PendingReply, done: Done) {
@@ -126,6 +131,17 @@ class AllGroupsCommand {
       this.#retry(missing, () => this.#attempt(policy, step));
     const run = (): void => {
       this.#ask([SERVED, step, SERVED], (answers, missing) => {
+        if (
+          this.#versions.size > 1 &&
+          step.command.kind === 'read' &&
+          this.#restarts++ < MAX_RESTARTS
+        ) {
+          // New rules may have taken keys from one group to another between their answers.
+          this.#versions.clear();
+          this.#answers = [];
+          this.#missing = ALL_SLOTS;
+          return again(ALL_SLOTS);
+        }
         const isOverlapping =
           answers.some(({ mayCoverMore }) => mayCoverMore) ||
           countSlots(answers.flatMap(({ slots }) => slots)) > SLOTS;
@@ -160,6 +176,10 @@ class AllGroupsCommand {
         const error = replies.find(isError);
         if (error !== undefined && this.#holdsSlots(group)) return this.#finish(error);
         if (error !== undefined) continue;
+        for (const served of [replies[0], replies.at(-1)]) {
+          const version = listIn(listIn(served)[1])[3];
+          if (version !== undefined) this.#versions.add(version);
+        }
         const answer = answerIn(replies);
         answers.push(answer);
         missing = without(missing, answer.slots);

@@ -111,11 +111,16 @@ export class ChangeSender implements KeyObserver {
     this.#host.pubsub.observers.set(this, isWanted);
   }
 
-  /** This group will not see changes to the slots that it has handed over, so nobody may rely on it. */
+  /**
+   * This group will not see changes to the slots or keys that it has handed over, so nobody may rely on
+   * it.
+   */
   #mapChanged(view: SlotView | null): void {
     const { pubsub } = this.#host;
     const [before = [], now = []] = [this.#view, view].map((one) => (one ? served(one.state) : []));
-    if (view !== null && without(before, now).length > 0) pubsub.tracking.forgetAcrossGroups();
+    const hasNewRules = this.#view !== null && this.#view.rulesVersion !== view?.rulesVersion;
+    if (view !== null && (hasNewRules || without(before, now).length > 0))
+      pubsub.tracking.forgetAcrossGroups();
     this.#view = view;
   }
 

@@ -1,10 +1,11 @@
-import { SECOND_LEVEL } from '../../../base/feature-level.ts';
+import { FOURTH_LEVEL, SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { standingOf } from '../../../commands/definitions/stamps.ts';
 import { exclusion } from '../../../commands/load/exclusions.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { forBookkeeping } from '../../../replica/space/verdict.ts';
 import { ErrorReply } from '../../../resp/reply.ts';
 import { compareAttempts, type Piece, sweepable } from '../../../slots/hand-over.ts';
+import { needsFourthLevel } from '../../../slots/placement.ts';
 import { slotsOf } from '../../../slots/ranges.ts';
 import { outdated, type SlotState } from '../../../slots/state.ts';
 import type { LockQueue } from '../cross-group/lock-queue.ts';
@@ -31,6 +32,9 @@ const SWEEP_PAUSE = 100;
 
 export const TOO_OLD_FOR_RULES: ErrorReply = new ErrorReply(
   'ERR it needs feature level 3 for the placement rules. Upgrade its nodes, and check raft.max-feature-level',
+);
+export const TOO_OLD_FOR_AUTOMATIC_RULES: ErrorReply = new ErrorReply(
+  'ERR it needs feature level 4 for the placement rules. Upgrade its nodes, and check raft.max-feature-level',
 );
 
 /** On a leader: admits the pieces that other groups send, and deletes the keys that moves leave behind. */
@@ -70,6 +74,8 @@ export class Intake {
     else if (isExternal) done(EXTERNAL);
     else if (message.piece.placement && leader.keyspace.level <= SECOND_LEVEL)
       done(TOO_OLD_FOR_RULES);
+    else if (leader.keyspace.level < FOURTH_LEVEL && needsFourthLevel(message.piece.placement))
+      done(TOO_OLD_FOR_AUTOMATIC_RULES);
     else if (message.asks === 'time') done(leader.clock.read());
     else if (message.asks !== 'decline') this.#admit(leader, message, keys, done);
     else if (leader.keyspace.level <= SECOND_LEVEL) done('lost');

@@ -8,6 +8,7 @@ import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { handedTo, type Piece, returnedTo } from '../../../slots/hand-over.ts';
 import type { Placement } from '../../../slots/placement.ts';
+import { needsFourthLevel } from '../../../slots/placement.ts';
 import { formatRanges, rangeAt } from '../../../slots/ranges.ts';
 import type { Attempt, EpochRange } from '../../../slots/state.ts';
 import type { Calls } from '../calls/calls.ts';
@@ -16,7 +17,7 @@ import type { Done, GroupsHost } from '../host.ts';
 import type { PieceMessage } from '../messages.ts';
 import type { SlotStore } from '../slot-store.ts';
 import type { ClockOffset } from './clock-offset.ts';
-import { TOO_OLD_FOR_RULES } from './intake.ts';
+import { TOO_OLD_FOR_AUTOMATIC_RULES, TOO_OLD_FOR_RULES } from './intake.ts';
 import { OutgoingKeys } from './outgoing-keys.ts';
 
 /** Building or applying a piece takes a few milliseconds. */
@@ -157,7 +158,11 @@ export class Transfer {
       if (this.#phase === 'over') return;
       const time = timeIn(reply);
       if (time === null) this.#refused(reply, 0);
-      else if (!this.#isTargetFit && isError(reply)) this.#refused(TOO_OLD_FOR_RULES, 0);
+      else if (!this.#isTargetFit && isError(reply))
+        this.#refused(
+          needsFourthLevel(this.#placement) ? TOO_OLD_FOR_AUTOMATIC_RULES : TOO_OLD_FOR_RULES,
+          0,
+        );
       else {
         this.#isTargetFit = true;
         offset.observe(askedAt, time, replica.clock.read());

@@ -1,3 +1,5 @@
+import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
+import { LIMITS } from '../../../base/limits.ts';
 import {
   CHECK_RULES,
   cannotChangeRules,
@@ -11,20 +13,29 @@ import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
 import { ErrorReply, isError, OK } from '../../../resp/reply.ts';
 import { SLOTS } from '../../../slots/key-slot.ts';
-import type { Placement, Scope } from '../../../slots/placement.ts';
+import {
+  hasSameAutomaticRules,
+  needsFourthLevel,
+  type Placement,
+  type Scope,
+} from '../../../slots/placement.ts';
 import {
   changedRules,
   nextPlacement,
   type RuleChange,
+  ruleFor,
   scopeText,
+  withSpread,
 } from '../../../slots/rule-changes.ts';
 import { whenAllKnow } from '../../access/news.ts';
 import { NO_CLUSTER } from '../../errors.ts';
+import { ABORTED } from '../cross-group/result.ts';
 import type { Founding } from '../founding.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { Moves } from '../moves/moves.ts';
 import { LEADER_CHANGED } from '../own-proposal.ts';
 import type { SlotStore } from '../slot-store.ts';
+import { type CrossGroup, carry, type GroupSurvey, surveyGroups } from './carrying.ts';
 
 const SYNTAX = new ErrorReply(
   'ERR RAFT.SLOTS RULE takes LIST, ADD <PREFIX prefix | DB index>... [SLOT slot], or DROP <PREFIX prefix | DB index>...',
@@ -35,7 +46,7 @@ interface RuleParts {
   readonly store: SlotStore;
   readonly founding: Pick<Founding, 'isPending'>;
   readonly moves: Pick<Moves, 'isIdle'>;
-  readonly crossGroup: {
+  readonly crossGroup: CrossGroup & {
     inAllGroups(check: readonly string[], write: readonly string[], done: Done): void;
   };
 }
@@ -52,7 +63,13 @@ export function ruleRequest(host: GroupsHost, parts: RuleParts, args: Args, done
       rules.map((rule) =>
         'db' in rule
           ? ['db', rule.db, 'slot', rule.slot]
-          : ['prefix', rule.prefix, 'slot', rule.slot],
+          : [
+              'prefix',
+              rule.prefix,
+              'slot',
+              rule.slot,
+              ...(rule.isAutomatic ? ['automatic', 1] : []),
+            ],
       ),
     );
   } else {
@@ -61,7 +78,7 @@ export function ruleRequest(host: GroupsHost, parts: RuleParts, args: Args, done
     if (next === null) confirmUnchanged(parts.store, done);
     else if (isError(next)) done(next);
     else if (!parts.moves.isIdle) done(MOVING);
-    else commit(host, parts, leader, next, done);
+    else withSurvey(parts, leader, next, (change) => commit(host, parts, leader, change, done));
   }
 }
 
@@ -95,7 +112,37 @@ function placementAfter(
   const rules = changedRules(before, change);
   if (typeof rules === 'string') return cannotChangeRules(rules);
   const next = nextPlacement(state, rules);
-  return rulesRefusal(keyspace, state, next) ?? (rules.length === before.length ? null : next);
+  const isSame = rules.length === before.length && rules.every((rule, i) => rule === before[i]);
+  return rulesRefusal(keyspace, state, next) ?? (isSame ? null : next);
+}
+
+interface Change {
+  readonly placement: Placement;
+  /** An automatic rule ends. The operator has not put its keys where they are, so they are taken along. */
+  readonly carriesKeys: boolean;
+  /** Null unless all groups have shown that they are at level 4. */
+  readonly groups: readonly GroupSurvey[] | null;
+}
+
+/** The rules that end are recorded, if all groups can read that record. */
+function withSurvey(
+  { store, crossGroup }: RuleParts,
+  { keyspace, clusterId }: Replica,
+  next: Placement,
+  then: (change: Change) => void,
+): void {
+  const before = mapWithRules(keyspace, clusterId).placement;
+  const ended = (before?.rules ?? []).filter((rule) => !next.rules.includes(rule));
+  const dropped = ended.filter((rule) => ruleFor(next.rules, rule) === undefined);
+  const surveyed = (groups: readonly GroupSurvey[] | null): void => {
+    const records = groups !== null || needsFourthLevel(before);
+    const carriesKeys = !hasSameAutomaticRules(before, next);
+    then({ placement: records ? withSpread(next, dropped) : next, carriesKeys, groups });
+  };
+  if (ended.length === 0 || keyspace.level < FOURTH_LEVEL) surveyed(null);
+  else if (store.view === null) surveyed([]);
+  else if (store.isApart) surveyed(null);
+  else crossGroup.caller.run(surveyGroups(crossGroup), 'node', surveyed);
 }
 
 /** Only an entry proves that this node still leads. Without a map the entry answers with an error. */
@@ -111,7 +158,7 @@ function commit(
   { world, logger }: GroupsHost,
   { store, crossGroup }: RuleParts,
   leader: Replica,
-  placement: Placement,
+  { placement, carriesKeys, groups }: Change,
   done: Done,
 ): void {
   const finish: Done = (reply) => {
@@ -128,5 +175,8 @@ function commit(
   if (store.view?.servesAll !== false)
     store.change({ kind: 'rules', cluster: leader.clusterId, placement }, finish);
   else if (store.isApart) done(cannotChangeRules('the groups are not linked. Use CLUSTER MEET'));
-  else crossGroup.inAllGroups([CHECK_RULES, text], [SET_RULES, text], finish);
+  else if (!carriesKeys) crossGroup.inAllGroups([CHECK_RULES, text], [SET_RULES, text], finish);
+  else if (groups === null) done(ABORTED);
+  else
+    crossGroup.caller.run(carry(crossGroup, groups, placement, LIMITS.lentBytes), 'node', finish);
 }

@@ -9,9 +9,14 @@ export const SAMPLES_PER_TICK = 16;
 export class Suggestions {
   readonly #samples: Map<string | number, number> = new Map();
   #left: number = SAMPLES_PER_TICK;
+  /** Scripts have a sample of their own, so that other commands do not crowd them out. */
+  #scriptsLeft: number = SAMPLES_PER_TICK;
+  /** Gets the keys of the sampled scripts. */
+  onScript: (keys: readonly KeyInDb[]) => void = () => {};
 
   refill(): void {
     this.#left = SAMPLES_PER_TICK;
+    this.#scriptsLeft = SAMPLES_PER_TICK;
   }
 
   /** Whether the next command belongs to the sample. */
@@ -22,8 +27,9 @@ export class Suggestions {
   }
 
   /** The keys of any command that has several slots. */
-  note(keys: readonly KeyInDb[]): void {
+  note(keys: readonly KeyInDb[], isScript = false): void {
     if (this.takesSample()) this.count(keys);
+    if (isScript && this.#scriptsLeft-- > 0) this.onScript(keys);
   }
 
   /** Those of a sampled one. A full table forgets its rarest entry. */

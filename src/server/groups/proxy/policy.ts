@@ -57,6 +57,13 @@ export class ForwardingPolicy implements SlotRouting {
     return mode.crossesGroups && (transport.kind === 'own' || !this.#store.isApart);
   }
 
+  /** The same for one slot. A cluster client cannot know where an automatic rule has put its keys. */
+  proxiesSlot(session: Session, slot: number): boolean {
+    if (this.isPlain(session)) return true;
+    if (this.#store.view?.rules?.isAutomatic(slot) !== true) return false;
+    return session.transport.kind === 'socket' && session.tracking === null && !this.#store.isApart;
+  }
+
   /** Whether a command goes to this group's leader, which may know of a group for its slot. */
   asksLeader({ transport, tracking }: Session, slot: number): boolean {
     const { view, isApart } = this.#store;
@@ -84,7 +91,7 @@ export class ForwardingPolicy implements SlotRouting {
     if (pending.slot === SEVERAL_SLOTS)
       return this.#parts.coordinator.serves(pending.session, pending.command);
     if (pending.slot === NO_SLOT) return this.#isForAllGroups(pending);
-    return wasRefused || this.isPlain(pending.session);
+    return wasRefused || this.proxiesSlot(pending.session, pending.slot);
   }
 
   destinationOf(command: ProxiedCommand): Destination | ErrorReply | null {
@@ -103,7 +110,7 @@ export class ForwardingPolicy implements SlotRouting {
     const group = slot < 0 ? (command.group ?? self) : view.destination(slot);
     if (group === self) return this.#ownLeader(session, self);
     if (group === undefined) return this.#withoutGroup(command, self);
-    if (!this.isPlain(session)) return movedTo(view, slot, session.isSecure);
+    if (!this.proxiesSlot(session, slot)) return movedTo(view, slot, session.isSecure);
     const link = this.#parts.links.linkTo(group);
     // Unlike a slot, a group that has left has no successor to wait for.
     return slot < 0 && !link.isReady && isGone(view, group) ? GROUP_GONE : link;

@@ -62,8 +62,10 @@ export class RouteHints {
 
 function withNews(state: SlotState, news: News): SlotState {
   const { departure } = state;
+  const { placement } = news;
   return {
     ...state,
+    ...(placement && placement.version > (state.placement?.version ?? 0) && { placement }),
     groups: merge(state, { ranges: [], groups: news.groups }).groups,
     ranges: newest(state.ranges, news.ranges),
     departure: departure && {

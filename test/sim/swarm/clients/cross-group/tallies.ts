@@ -1,0 +1,48 @@
+import type { Prng } from '../../../../../src/base/prng.ts';
+import { automaticRules } from '../../../../../src/slots/placement.ts';
+import type { Connection, Words } from '../../connection.ts';
+import { hasSucceeded, Spread, spreadFeature } from './spread.ts';
+
+const PARTS = 24;
+/** Adds one to a part, then to the total. Below level 3, a part in another group ends it before any write. */
+const ADD = `
+  local total = redis.call('GET', KEYS[1]) or 0
+  redis.call('INCR', ARGV[1] .. total % ${PARTS})
+  return redis.call('INCR', KEYS[1])`;
+const READ = `
+  local values = {redis.call('GET', KEYS[1])}
+  for i = 0, ${PARTS - 1} do values[i + 2] = redis.call('GET', ARGV[1] .. i) end
+  return values`;
+
+/** Scripts on undeclared keys without hash tags, which automatic placement moves while they are in use. */
+class Tallies extends Spread {
+  readonly #prefix = `tally:${this.keys[0].split(':')[1]}:`;
+  #acknowledged = 0;
+
+  override get reads(): Words[] {
+    const names = ['total', ...Array.from({ length: PARTS }, (_, i) => i)];
+    return names.map((name) => ['GET', this.#prefix + name]);
+  }
+
+  holds([total, ...parts]: readonly unknown[]): boolean {
+    return Number(total) === parts.reduce((sum: number, part) => sum + Number(part), 0);
+  }
+
+  async round(connection: Connection, random: Prng): Promise<void> {
+    const total = `${this.#prefix}total`;
+    if (random.chance(0.05)) return this.audit(connection);
+    if (random.chance(0.1))
+      return this.audit(connection, [['EVAL_RO', READ, '1', total, this.#prefix]]);
+    const before = this.#acknowledged;
+    const words = random.chance(0.2) ? ['GET', total] : ['EVAL', ADD, '1', total, this.#prefix];
+    const result = await connection.call(...words);
+    if (!hasSucceeded(result)) return;
+    if (Number(result.value) < before)
+      this.fail(`${total} has fallen from ${before} to ${result.value}`);
+    this.#acknowledged = Math.max(this.#acknowledged, Number(result.value));
+    if (automaticRules(result.node.group?.slots?.state.placement).length > 0)
+      this.run.count('commands under automatic rules');
+  }
+}
+
+export const autoPlacement = spreadFeature('auto-placement', Tallies, { clients: 2, pause: 60 });
