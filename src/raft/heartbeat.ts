@@ -21,11 +21,11 @@ function announce(raft: RaftState, isForAll: boolean): void {
   // A leader that is a majority on its own has no answers to wait for.
   countReadAcknowledgements(raft);
   for (const progress of raft.progress.values()) {
-    if (progress.connected && (isForAll || !progress.isSpared)) send(raft, progress);
+    if (progress.connected && (isForAll || !progress.isSpared)) sendHeartbeat(raft, progress);
   }
 }
 
-function send(raft: RaftState, progress: Progress): void {
+export function sendHeartbeat(raft: RaftState, progress: Progress): void {
   const commit = minIndex(progress.match, raft.commit);
   progress.sentCommit = maxIndex(progress.sentCommit, commit);
   if (progress.timedRead === 0 && raft.readSequence > progress.readAcknowledged) {

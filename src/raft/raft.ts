@@ -183,7 +183,11 @@ export class Raft {
     return this.#raft.progress.values();
   }
 
-  /** The same without the witnesses. */
+  progressOf(id: NodeId): Progress | undefined {
+    return this.#raft.progress.get(id);
+  }
+
+  /** The leader's view of the other nodes that are no witnesses. */
   dataProgress(): Progress[] {
     return [...this.progress()].filter(({ id }) => !this.isWitness(id));
   }

@@ -8,6 +8,7 @@ import {
   nextIndex,
 } from '../base/ids.ts';
 import { PIPELINE_DELAY } from './gathering.ts';
+import { sendHeartbeat } from './heartbeat.ts';
 import type { Progress } from './progress.ts';
 import { BULK_ENTRIES, BULK_SPARE_DELAY, SPARE_DELAY } from './spares.ts';
 import type { RaftState } from './state.ts';
@@ -54,6 +55,8 @@ export function replicateTo(raft: RaftState, progress: Progress): void {
     const reach = raft.sizes.reach(progress.next, maxAppendBytes);
     const last = minIndex(reach.last, released);
     if (last === released && waitsForMore(raft, progress, reach.bytes)) return;
+    // A node that has just started must not wait for a large append to learn who leads.
+    if (progress.state === 'probe' && reach.bytes >= PIPELINE_BYTES) sendHeartbeat(raft, progress);
     raft.send({
       kind: 'append',
       from: raft.self,
@@ -90,7 +93,8 @@ function waitsForMore(raft: RaftState, progress: Progress, bytes: number): boole
   if (bytes >= PIPELINE_BYTES) return false;
   if (!progress.isSpared && (progress.inflightCount === 0 || raft.gathering.isDistant))
     return false;
-  if (progress.next <= progress.expedited || progress.awaitsCommits(raft.now)) return false;
+  if (progress.awaitsCommits(raft.now)) return false;
+  if (progress.isSpared && progress.next <= progress.expedited) return false;
   const isBulk = raft.released - progress.previous >= BULK_ENTRIES;
   const spareDelay = isBulk ? BULK_SPARE_DELAY : SPARE_DELAY;
   const until = after(progress.sentAt, progress.isSpared ? spareDelay : PIPELINE_DELAY);

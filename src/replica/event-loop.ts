@@ -248,9 +248,10 @@ export class EventLoop {
 
   /** When the next turn must come, at the latest. */
   #nextDeadline(now: MonotonicMs): number {
-    const { raft, isLeader } = this.#replica;
+    const { raft, isLeader, readIndexes, snapshots } = this.#replica;
     let due = Math.min(raft.deadline, this.#choresDeadline());
     if (isLeader && this.#hasDeadlines()) due = Math.min(due, now + TIME_ENTRY_INTERVAL);
+    if (!isLeader && !snapshots.isLoading) due = Math.min(due, readIndexes.deadline);
     return due;
   }
 }

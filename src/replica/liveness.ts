@@ -79,6 +79,7 @@ export class Liveness {
   /** Reopens silent links, in every role: candidates need answers, too. */
   renewSilentLinks(now: MonotonicMs): void {
     const { peers, settings } = this.#setup;
+    peers.priority.maintain(peers.all(), (link) => this.isSilent(link));
     if (now < this.#lookedAt + LOOK_FRACTION * settings.raftElectionTimeout) return;
     this.#lookedAt = now;
     for (const link of peers.all()) {

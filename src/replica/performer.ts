@@ -71,6 +71,7 @@ export class Performer {
     const { role, commit } = raft;
     wake();
     raft.persisted(sequence);
+    turns.acknowledged();
     // The answer that completes the majority is still to come, and brings its own turn.
     if (role === 'leader' && raft.commit === commit && commit < raft.durable) return;
     // A log that does not sync answers from within `perform`; after an older step, more may follow.

@@ -6,6 +6,7 @@ import type { DivergenceDetector } from './divergence/detector.ts';
 import type { Repair } from './divergence/repair.ts';
 import type { FeatureLevels } from './feature-levels.ts';
 import {
+  FRAME_ALIVE,
   FRAME_CHECKSUM,
   FRAME_CLOCK,
   FRAME_FETCH,
@@ -114,6 +115,7 @@ export class Reception {
         this.#setup.turns.request();
         return this.#setup.readIndexes.requested(from, frame.header);
       case FRAME_READ_INDEX:
+        this.#setup.wake();
         this.#setup.turns.request();
         return this.#setup.readIndexes.answered(frame.header);
       case FRAME_REPAIR:
@@ -132,6 +134,17 @@ export class Reception {
       default:
         return false;
     }
+  }
+
+  /** The same for a priority link. It carries only copies, so any of them may be dropped. */
+  receiveCopy(from: NodeId, frame: Frame): boolean {
+    if (frame.type === FRAME_READ_INDEX) return this.receive(from, frame);
+    if (frame.type !== FRAME_MESSAGE) return frame.type === FRAME_ALIVE;
+    const { raft, store, snapshots } = this.#setup;
+    const received = readMessage(store, frame, { from, self: raft.self, term: raft.term });
+    if (received.kind === 'nonsense' || received.message.kind !== 'heartbeat') return false;
+    const isOfLeader = from === raft.leader && received.message.term === raft.term;
+    return !isOfLeader || !snapshots.acceptsEntries || this.receive(from, frame);
   }
 
   #pubsub(from: NodeId, frame: Frame): boolean {
@@ -180,6 +193,7 @@ export class Reception {
     if (isAnswer && !isVoter(raft.configuration, from)) turns.requestChores();
     else if (!isAnswer || !isSame || raft.hasOutput) turns.requestForCore();
     else turns.arm(raft.deadline, raft.now);
+    turns.acknowledged();
     return true;
   }
 

@@ -364,6 +364,12 @@ export class Replica {
     if (this.raft.awaitCommits()) this.turns.requestForCore();
   }
 
+  /** A client of this leader waits for all nodes, so spared ones get their entries and barriers now. */
+  expedite(): void {
+    this.raft.expedite();
+    this.turns.requestForCore();
+  }
+
   #configurationApplied(configuration: Configuration, index: LogIndex): void {
     applyConfiguration(this, configuration, index);
     const { change } = configuration;
@@ -375,6 +381,11 @@ export class Replica {
   /** Handles a frame from another node's consensus link. False: the link must be closed. */
   receive(from: NodeId, frame: Frame): boolean {
     return this.#stopped || this.#reception.receive(from, frame);
+  }
+
+  /** The same for its priority link. */
+  receiveCopy(from: NodeId, frame: Frame): boolean {
+    return this.#stopped || this.#reception.receiveCopy(from, frame);
   }
 
   /** Another node says that it is alive, but busy with a long command. */

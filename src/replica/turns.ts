@@ -16,6 +16,7 @@ export class Turns {
   #timer: Timer | null = null;
   #due = Number.POSITIVE_INFINITY;
   #choresAt = Number.NEGATIVE_INFINITY;
+  #awaiting: Set<() => void> | null = null;
   #isWanted = false;
   #hasNews = false;
   #isScheduled = false;
@@ -54,6 +55,22 @@ export class Turns {
   requestChores(): void {
     this.#choresAt = Number.NEGATIVE_INFINITY;
     this.request();
+  }
+
+  /** Calls back once, after the next {@link acknowledged}. Most of those cause no turn. */
+  afterAcknowledgement(callback: () => void): void {
+    this.#awaiting ??= new Set();
+    this.#awaiting.add(callback);
+  }
+
+  /** Another node, the disk or a replica may have acknowledged something. */
+  acknowledged(): void {
+    const awaiting = this.#awaiting;
+    if (awaiting === null) return;
+    this.#awaiting = null;
+    this.#timers.turnEnd(() => {
+      if (!this.#isStopped) for (const callback of awaiting) callback();
+    });
   }
 
   /** Whether this turn has to do the chores; if so, they count as done. */

@@ -22,7 +22,7 @@ export interface PeerHello {
   readonly to: number;
   readonly host: string;
   readonly port: number;
-  readonly purpose: 'consensus' | 'proxy' | 'snapshot' | 'life' | 'status';
+  readonly purpose: 'consensus' | 'priority' | 'proxy' | 'snapshot' | 'life' | 'status';
   /** Where encrypted clients reach the caller, if that is not `port`. */
   readonly tlsPort?: number;
   /** Where it answers like Redis Sentinel. */

@@ -2,6 +2,7 @@ import { type FeatureLevel, FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { LogIndex, NodeId, Term } from '../../base/ids.ts';
 import type { Member } from '../../raft/configuration.ts';
 import type { Message } from '../../raft/message.ts';
+import type { Raft } from '../../raft/raft.ts';
 import type { Address, World } from '../../world/world.ts';
 import type { LogStore } from '../log-store.ts';
 import {
@@ -14,6 +15,7 @@ import {
 } from './frame.ts';
 import type { PeerHello, PeerKeys } from './handshake.ts';
 import { type LinkEvents, type LinkSettings, PeerLink } from './peer-link.ts';
+import { PriorityLinks } from './priority-links.ts';
 import { type SubscriberReport, sendSubscribers } from './published.ts';
 import { RemovalNotices } from './removal-notices.ts';
 
@@ -27,7 +29,7 @@ export interface PeersSetup {
   readonly hello: (to: NodeId, purpose: PeerHello['purpose']) => PeerHello;
   readonly keys: () => PeerKeys;
   readonly requiredLevel: () => FeatureLevel;
-  readonly isWitness: (id: NodeId) => boolean;
+  readonly raft: Raft;
   readonly events: LinkEvents;
 }
 
@@ -42,10 +44,14 @@ export class Peers {
   readonly #setup: PeersSetup;
   readonly #links: Map<NodeId, PeerLink> = new Map();
   readonly removalNotices: RemovalNotices;
+  readonly priority: PriorityLinks;
 
   constructor(setup: PeersSetup) {
     this.#setup = setup;
     this.removalNotices = new RemovalNotices(setup.world.timers);
+    this.priority = new PriorityLinks(setup.raft, ({ id, address }, events) =>
+      this.open({ id, ...address }, 'priority', events),
+    );
   }
 
   /** What the consensus links report to. */
@@ -111,6 +117,8 @@ export class Peers {
     if (isNewKind && link.level < FOURTH_LEVEL) return;
     if (message.kind !== 'append') {
       link.sendMessage(message, 0, NO_ENTRIES);
+      if (message.kind === 'heartbeat')
+        this.priority.bypass(link)?.sendMessage(message, 0, NO_ENTRIES);
       return;
     }
     const { store } = this.#setup;
@@ -149,9 +157,10 @@ export class Peers {
 
   /** Sends the frames of messages to all other data members. */
   publish(frames: readonly Uint8Array[]): void {
+    this.priority.broadcast(frames);
     // Lost where there is no link, or a slow one, whose node then finds a gap in their ids.
     for (const link of this.#links.values()) {
-      if (this.#setup.isWitness(link.id)) continue;
+      if (this.#setup.raft.isWitness(link.id)) continue;
       if (link.connected && link.buffered < MAX_MESSAGE_BACKLOG) link.send(frames);
     }
   }
@@ -159,15 +168,17 @@ export class Peers {
   /** Tells the other nodes what has changed for this node's subscribers. */
   tellSubscribers(report: SubscriberReport): void {
     for (const link of this.#links.values()) {
-      if (!this.#setup.isWitness(link.id)) sendSubscribers(link, report);
+      if (!this.#setup.raft.isWitness(link.id)) sendSubscribers(link, report);
     }
   }
 
   flush(): void {
+    this.priority.flush();
     for (const link of this.#links.values()) link.flush();
   }
 
   close(): void {
+    this.priority.close();
     for (const link of this.#links.values()) link.close();
     this.#links.clear();
   }

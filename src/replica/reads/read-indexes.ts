@@ -22,6 +22,8 @@ import type { Lease } from './lease.ts';
 const MAX_READ_INDEXES = 4096;
 /** Of the election timeout: after this a request counts as lost. */
 const RETRY_FRACTION = 0.25;
+/** A follower lags if it still lacks an entry this many ms after the read index that names it. */
+const MAX_ENTRY_DELAY = 10;
 
 interface ReadIndexesSetup {
   readonly raft: Raft;
@@ -30,6 +32,13 @@ interface ReadIndexesSetup {
   readonly settings: Pick<ReplicaSettings, 'raftQuorumReads' | 'raftElectionTimeout'>;
   /** Tells this process's requests from those of an earlier one, whose answers may still arrive. */
   readonly incarnation: number;
+}
+
+interface Answer {
+  readonly sequence: number;
+  readonly index: LogIndex;
+  /** By then the entry should be here. */
+  readonly dueAt: number;
 }
 
 interface Request {
@@ -51,13 +60,15 @@ export class ReadIndexes {
   /** On the leader, until their barriers are confirmed. */
   readonly #requests: Queue<Request> = new Queue();
   /** On a follower, until their indexes are applied. */
-  readonly #answers: Queue<{ readonly sequence: number; readonly index: LogIndex }> = new Queue();
+  readonly #answers: Queue<Answer> = new Queue();
   #wanted = 0;
   #sent = 0;
   #sentAt = 0;
   #sentTo: Term | null = null;
   #answered = 0;
   #progressAt = 0;
+  /** Entries arrive late, so the leader answers reads sooner. Requests go on until that is over. */
+  #isLagging = false;
   /** The last request whose index has been applied, and the highest such index. */
   #reached = 0;
   #reachedIndex: LogIndex = NO_INDEX;
@@ -78,12 +89,20 @@ export class ReadIndexes {
     return this.#reached >= request && applied >= this.#reachedIndex;
   }
 
-  /** Whether reads have waited for an election timeout, because this node lags or the leader is silent. */
+  /** Whether reads should go to the leader: this node lags, or they have waited for an election timeout. */
   get isStalled(): boolean {
+    if (this.#isLagging) return true;
     const { raft, settings } = this.#setup;
     return (
       this.#reached < this.#wanted && raft.now > this.#progressAt + settings.raftElectionTimeout
     );
+  }
+
+  /** When this node will count as lagging, unless entries arrive. */
+  get deadline(): number {
+    const { first } = this.#answers;
+    const isMissing = first !== undefined && first.index > this.#setup.raft.last;
+    return isMissing && !this.#isLagging ? first.dueAt : Number.POSITIVE_INFINITY;
   }
 
   /** False if the frame is malformed. */
@@ -113,7 +132,8 @@ export class ReadIndexes {
     if (incarnation !== this.#setup.incarnation || sequence <= this.#answered) return true;
     this.#answered = sequence;
     if (this.#answers.length >= MAX_READ_INDEXES) this.#answers.shift();
-    this.#answers.push({ sequence, index: asLogIndex(index) });
+    const dueAt = this.#setup.raft.now + MAX_ENTRY_DELAY;
+    this.#answers.push({ sequence, index: asLogIndex(index), dueAt });
     return true;
   }
 
@@ -127,11 +147,16 @@ export class ReadIndexes {
   /** Everything up to `index` is applied, and can be read. */
   applied(index: LogIndex): void {
     const answers = this.#answers;
+    if (answers.length === 0) return;
+    const { now } = this.#setup.raft;
     for (; answers.first !== undefined && answers.first.index <= index; answers.shift()) {
       this.#reached = answers.first.sequence;
       this.#reachedIndex = maxIndex(this.#reachedIndex, answers.first.index);
-      this.#progressAt = this.#setup.raft.now;
+      this.#progressAt = now;
+      if (now < answers.first.dueAt) this.#isLagging = false;
     }
+    if (now >= this.deadline) this.#isLagging = true;
+    if (this.#isLagging && this.#reached >= this.#wanted) this.request(now);
   }
 
   #answerConfirmed(): void {
@@ -147,9 +172,12 @@ export class ReadIndexes {
   }
 
   #answer({ from, incarnation, sequence, index }: Request): void {
-    this.#setup.peers
-      .link(from)
-      ?.send([numbersFrame(FRAME_READ_INDEX, [incarnation, sequence, index])]);
+    const { peers } = this.#setup;
+    const link = peers.link(from);
+    if (link === undefined) return;
+    const frame = [numbersFrame(FRAME_READ_INDEX, [incarnation, sequence, index])];
+    link.send(frame);
+    peers.priority.bypass(link)?.send(frame);
   }
 
   /** The reads of a turn share a request. Its answer also serves for all earlier ones. */

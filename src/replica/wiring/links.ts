@@ -43,7 +43,7 @@ export function makePeers(replica: LinkedReplica, setup: ReplicaSetup, hooks: Li
     keys: replica.keys,
     hello: (to, purpose) => helloOf(replica, address(), to, purpose),
     requiredLevel: () => replica.levels.required,
-    isWitness: (id) => replica.raft.isWitness(id),
+    raft: replica.raft,
     events: linkEvents(replica, events, hooks),
   });
 }

@@ -4,7 +4,6 @@ import type { World } from '../../world/world.ts';
 
 /** A node that takes longer than this many ms, or has been silent for as long, is not waited for. */
 const PATIENCE = 500;
-const LOOK_INTERVAL = 1;
 
 /**
  * Calls back when the other nodes know that entry `index` is committed. Logins are checked where the
@@ -20,7 +19,15 @@ export function whenAllKnow(
   const began = world.clock.monotonic();
   // A heartbeat tells of a commit only if its receiver has the entry; the answer shows that it arrived.
   let barrier = Number.POSITIVE_INFINITY;
+  let isOver = false;
+  const finish = (): void => {
+    isOver = true;
+    timeout.cancel();
+    done();
+  };
+  const timeout = world.timers.after(PATIENCE, finish);
   const look = (): void => {
+    if (isOver) return;
     const others = raft
       .dataProgress()
       .filter(
@@ -28,16 +35,15 @@ export function whenAllKnow(
           connected && state === 'replicate' && lastContact > began - PATIENCE,
       );
     const isKnown = others.every(({ readAcknowledged }) => readAcknowledged >= barrier);
-    if (isKnown || !replica.isLeader || world.clock.monotonic() > began + PATIENCE) {
-      done();
+    if (isKnown || !replica.isLeader) {
+      finish();
       return;
     }
-    if (others.every(({ match }) => match >= index)) {
-      // Again and again, because spared nodes are not asked in every round.
-      barrier = Math.min(barrier, raft.readIndex());
-      replica.turns.request();
+    if (barrier === Number.POSITIVE_INFINITY) {
+      if (others.every(({ match }) => match >= index)) barrier = raft.readIndex();
+      replica.expedite();
     }
-    world.timers.after(LOOK_INTERVAL, look);
+    replica.turns.afterAcknowledgement(look);
   };
   look();
 }

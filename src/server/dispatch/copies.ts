@@ -1,9 +1,11 @@
 import type { Copies, CopiesWanted } from '../../commands/local.ts';
 import type { Config } from '../../config/config.ts';
 import { isUnsyncedByDefault } from '../../config/owned.ts';
+import { voterIds } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
+import type { ServerEvents } from '../node/events.ts';
 import type { Node } from '../node/node.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Replicas } from '../replication/feed/replicas.ts';
@@ -13,12 +15,19 @@ import type { Session } from '../session/session.ts';
 /** Milliseconds between two looks, which become rarer while nothing is reached. */
 const MIN_PAUSE = 2;
 const MAX_PAUSE = 50;
+/**
+ * After a new wait, progress is noticed without a pause: for this many ms, and on a follower for this many
+ * questions. A wait that lasts longer is for a node that is down or lags.
+ */
+const EAGER_TIME = 1000;
+const EAGER_QUESTIONS = 64;
 
 const UNBLOCKED = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK');
 
 interface CopiesHost extends Pick<Shared, 'own'> {
   readonly world: World;
   readonly config: Config;
+  readonly events: ServerEvents;
   readonly node: Node;
   readonly replication: { readonly replicas: Pick<Replicas, 'countWith'> };
 }
@@ -44,9 +53,12 @@ export class CopyWaits {
   #isAsking = false;
   #isTimed = false;
   #pause = MIN_PAUSE;
+  #eagerUntil = 0;
+  #eagerQuestions = 0;
 
   constructor(host: CopiesHost) {
     this.#host = host;
+    host.events.turnEnded.add(this.#progressed);
   }
 
   /** What is known without asking. Everything that a client was told is on a majority of the nodes. */
@@ -67,6 +79,8 @@ export class CopyWaits {
     const deadline = timeout === 0 ? Number.POSITIVE_INFINITY : this.#now + timeout;
     this.#waits.push({ session, wanted, deadline, done });
     this.#pause = MIN_PAUSE;
+    this.#eagerUntil = this.#now + EAGER_TIME;
+    this.#eagerQuestions = EAGER_QUESTIONS;
     this.#look();
   }
 
@@ -83,11 +97,21 @@ export class CopyWaits {
     return this.#host.world.clock.monotonic();
   }
 
+  readonly #progressed = (): void => {
+    if (this.#waits.length === 0 || this.#now >= this.#eagerUntil) return;
+    if (this.#host.node.replica?.isLeader === true) this.#look();
+  };
+
   #look(): void {
     const { replica } = this.#host.node;
     if (replica?.isLeader === true) {
       this.#stored = storedBy(replica, this.#host.config);
       this.#settle(true);
+      if (this.#waits.length === 0) return;
+      // A majority has a write as soon as it is answered, and spared nodes add nothing to that.
+      const others = Math.floor(voterIds(replica.raft.configuration).length / 2);
+      if (this.#waits.some(({ wanted }) => wanted.others > others)) replica.expedite();
+      replica.turns.afterAcknowledgement(this.#progressed);
     } else {
       this.#settle(false);
       if (!this.#isAsking && this.#waits.length > 0) {
@@ -104,6 +128,7 @@ export class CopyWaits {
     if (!Array.isArray(reply)) return;
     this.#stored = reply.map(Number);
     this.#settle(true);
+    if (this.#waits.length > 0 && this.#eagerQuestions-- > 0) this.#look();
   }
 
   /** Answers those who have what they want, if this is news, and those whose time is over. */

@@ -90,6 +90,7 @@ export class Reads {
       if (replica.keyspace.slots !== this.#slots) this.#slotsChanged(replica);
       this.progressed();
       if (replica.servesReads) this.#resumeParked(replica);
+      else this.#moveStalled(replica);
     });
     host.events.readsConfirmed.add(() => this.progressed());
     host.events.leadershipChanged.add((replica) => {
@@ -103,7 +104,10 @@ export class Reads {
 
   attach(replica: Replica): void {
     this.#host.pubsub.attach(replica.keyspace);
-    replica.keyspace.storedBy = () => storedBy(replica, this.#host.config);
+    replica.keyspace.storedBy = () => {
+      replica.expedite();
+      return storedBy(replica, this.#host.config);
+    };
     this.#attached = { replica, runner: new ReadRunner(replica, this.#host) };
   }
 

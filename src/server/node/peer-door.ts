@@ -66,7 +66,7 @@ export class PeerDoor {
   readonly #server: PeerDoorHost;
   /** Sessions that were challenged and have not answered yet. */
   readonly #greetings: WeakMap<Session, Greeting & Call> = new WeakMap();
-  /** Inbound consensus links. */
+  /** Inbound consensus and priority links. */
   readonly #inbound: Set<PeerInbound> = new Set();
 
   constructor(server: PeerDoorHost) {
@@ -173,13 +173,15 @@ export class PeerDoor {
       case 'status':
         return this.#server.status.accept(socket, node === this.#server.node);
       case 'consensus':
+      case 'priority':
         break;
       default:
         unreachable(hello.purpose);
     }
     // What is still in an older one would arrive behind what this one brings.
     for (const older of this.#inbound) {
-      if (older.node === node && older.from === helloNode(hello)) older.close();
+      const isSame = older.from === helloNode(hello) && older.purpose === hello.purpose;
+      if (older.node === node && isSame) older.close();
     }
     const close = (): void => connection.close();
     const closed = (): void => void this.#inbound.delete(link);

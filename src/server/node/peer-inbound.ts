@@ -17,10 +17,11 @@ export interface PeerInboundSetup {
   readonly closed: () => void;
 }
 
-/** A link on which another node sends its consensus messages. */
+/** A link on which another node sends its consensus messages, or copies of the urgent ones. */
 export class PeerInbound {
   readonly #setup: PeerInboundSetup;
   readonly from: NodeId;
+  readonly purpose: PeerHello['purpose'];
   readonly #reader = new FrameReader();
   /** Data has arrived that the other side does not know to have arrived. */
   #owesAnswer = false;
@@ -29,6 +30,7 @@ export class PeerInbound {
   constructor(setup: PeerInboundSetup) {
     this.#setup = setup;
     this.from = helloNode(setup.hello);
+    this.purpose = setup.hello.purpose;
   }
 
   /** The node of this server that it leads to. */
@@ -46,7 +48,7 @@ export class PeerInbound {
     const { member: replica } = this.#setup.node;
     const turns = replica?.isLeader === false ? replica.turns : undefined;
     turns?.beginUrgent();
-    if (this.#isNew) replica?.connectedFrom(this.from);
+    if (this.#isNew && this.purpose === 'consensus') replica?.connectedFrom(this.from);
     this.#isNew = false;
     this.#readFrames();
     turns?.endUrgent();
@@ -62,7 +64,11 @@ export class PeerInbound {
         close();
         return;
       }
-      if (node.member !== null && !node.member.receive(this.from, frame)) {
+      const isValid =
+        this.purpose === 'priority'
+          ? node.member?.receiveCopy(this.from, frame)
+          : node.member?.receive(this.from, frame);
+      if (isValid === false) {
         close();
         return;
       }

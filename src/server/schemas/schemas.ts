@@ -156,7 +156,7 @@ const HELLO = {
     to: ID,
     host: { type: 'string', minLength: 1, maxLength: 255 },
     port: PORT,
-    purpose: { enum: ['consensus', 'proxy', 'snapshot', 'life', 'status'] },
+    purpose: { enum: ['consensus', 'priority', 'proxy', 'snapshot', 'life', 'status'] },
     nonce: { type: 'string', minLength: 16, maxLength: 64 },
     tlsPort: PORT,
     sentinelPort: PORT,

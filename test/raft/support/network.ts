@@ -42,6 +42,8 @@ export interface NetworkOptions {
   readonly pairs: boolean;
   /** Probability that a packet of a broken connection still arrives later, out of order. */
   readonly strays: number;
+  /** A copy of each heartbeat overtakes whatever is under way. */
+  readonly copiesHeartbeats?: boolean;
 }
 
 /**
@@ -130,6 +132,9 @@ export class Network {
       return;
     }
     const incarnation = this.#endpoints.incarnation(message.to);
+    const isCopied = this.options.copiesHeartbeats === true && message.kind === 'heartbeat';
+    if (isCopied && !link.cut && link.inFlight.length > 0)
+      this.#scheduler.after(this.options.delay[0], () => this.#arrive({ message, incarnation }));
     link.inFlight.push({ message, incarnation });
     this.#carry(link);
   }

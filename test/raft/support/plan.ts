@@ -82,6 +82,7 @@ export function makePlan(seed: number, random: Prng): Plan {
         detection: [0, electionTimeout * (random.chance(0.5) ? 0.1 : 1)],
         reconnect: [1, electionTimeout / 2],
         pairs: random.chance(0.4),
+        copiesHeartbeats: seed % 7 === 3,
         strays: random.chance(0.3) ? 0.3 : 0,
       },
       diskDelay: random.chance(0.3) ? [0.5, electionTimeout / 4] : [0.1, 3],

@@ -303,8 +303,7 @@ export class Solo {
 
   /** On a leader: what it knows about another node. */
   progressOf(id: number): Progress | undefined {
-    for (const progress of this.raft.progress()) if (progress.id === id) return progress;
-    return undefined;
+    return this.raft.progressOf(asNodeId(id));
   }
 
   get role(): string {

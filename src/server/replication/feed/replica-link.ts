@@ -201,6 +201,7 @@ export class ReplicaLink implements Upgraded {
     if (this.#owesAck) this.#setup.backoff.succeeded(this.facts);
     this.#owesAck = false;
     if (offset > this.acknowledged) this.acknowledged = Math.min(offset, this.outflow.offset);
+    this.#setup.replica.turns.acknowledged();
     this.look();
   }
 
