@@ -22,7 +22,7 @@ export class HostLookups {
     this.#resolver = resolver;
   }
 
-  /** For `net.connect`. */
+  /** Like `dns.lookup`. */
   readonly lookup: LookupFunction = (host, options, done) => {
     this.#resolve(host, { ...options, all: true }, (error, addresses) => {
       if (error !== null || options.all === true) done(error, addresses);

@@ -1,3 +1,4 @@
+import { ADDRCONFIG, type LookupAddress, type LookupAllOptions } from 'node:dns';
 import * as net from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { TlsSettings } from '../../base/tls-settings.ts';
@@ -18,6 +19,11 @@ import { listenOnPath } from './unix-socket.ts';
 
 /** Connections that the system queues until they are accepted. */
 const BACKLOG = 511;
+/** As `net.connect` looks up a name. */
+const LOOKUP: LookupAllOptions = {
+  all: true,
+  hints: process.platform === 'win32' ? 0 : ADDRCONFIG,
+};
 
 /** TCP on this machine. */
 export class RealNetwork implements Network {
@@ -53,10 +59,17 @@ export class RealNetwork implements Network {
 
   connect(to: Endpoint, events: SocketEvents): Socket {
     const socket = new RealSocket(this.#sendBuffer, this.#readBuffer);
-    const { lookup } = this.#lookups;
-    const raw = net.connect({ host: to.host, port: to.port, noDelay: true, lookup });
-    if (to.tls === true) socket.attachSecure(raw, events, this.#tls);
-    else socket.attach(raw, events);
+    const open = (host: string): net.Socket => net.connect({ host, port: to.port, noDelay: true });
+    const tls = to.tls === true ? this.#tls : null;
+    // Node throws for an invalid port, which must reach the caller and not the callback of a lookup.
+    const isValidPort = to.port === (to.port & 0xffff);
+    if (net.isIP(to.host) === 0 && isValidPort) {
+      const dialer = socket.dial(open, events, tls);
+      this.#lookups.lookup(to.host || 'localhost', LOOKUP, (error, found) =>
+        dialer.start(error, found as LookupAddress[]),
+      );
+    } else if (tls === null) socket.attach(open(to.host), events);
+    else socket.attachSecure(open(to.host), events, tls);
     return socket;
   }
 

@@ -2,6 +2,7 @@ import type * as net from 'node:net';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 import { withReason } from '../with-reason.ts';
 import type { Address, ListenerEvents, Security, Socket, SocketEvents } from '../world.ts';
+import { Dialer } from './dialer.ts';
 import { descriptorOf, NO_DESCRIPTOR, writeDirectly } from './direct-write.ts';
 import { HandshakeError } from './handshake-error.ts';
 import type { ReadBuffer } from './read-buffer.ts';
@@ -74,6 +75,10 @@ export class RealSocket implements Socket {
   /** end() or destroy() was called: no more `data`. */
   #ending = false;
   #isPaused = false;
+  /** Set until one address of a name has answered. */
+  #dialer: Dialer | null = null;
+  /** What is written meanwhile, unless the connection is to be encrypted. */
+  #early: Uint8Array[] | null = null;
 
   /** Both buffers are shared with other sockets. */
   constructor(sendBuffer: SendBuffer, readBuffer: ReadBuffer, unixPath: string | null = null) {
@@ -82,12 +87,47 @@ export class RealSocket implements Socket {
     this.#readBuffer = readBuffer;
   }
 
+  /** For a host name. The caller starts the returned dialer with its addresses. */
+  dial(open: (address: string) => net.Socket, events: SocketEvents, tls: RealTls | null): Dialer {
+    const early: Uint8Array[] = [];
+    this.#events = events;
+    this.#early = tls === null ? early : null;
+    this.#dialer = new Dialer(open, (outcome) => {
+      this.#dialer = null;
+      this.#early = null;
+      if (outcome instanceof Error) events.closed(withReason(outcome));
+      else if (tls !== null) this.attachSecure(outcome, events, tls);
+      else {
+        this.#raw = outcome;
+        this.writev(early.splice(0));
+        if (this.#ending) outcome.destroySoon();
+        this.attach(outcome, events);
+      }
+    });
+    return this.#dialer;
+  }
+
+  #writeEarly(pieces: readonly Uint8Array[]): boolean {
+    if (this.#early === null || this.#ending) return true;
+    for (const piece of pieces) this.#early.push(piece);
+    this.#waiting = true;
+    return false;
+  }
+
+  #stopDialing(): void {
+    if (this.#dialer === null) return;
+    this.#dialer.cancel();
+    this.#dialer = null;
+    this.#early = null;
+    process.nextTick(() => this.#events?.closed(null));
+  }
+
   /** For a socket made by {@link net.connect}. */
   attach(raw: net.Socket, events: SocketEvents): void {
     this.#raw = raw;
     this.#events = events;
     this.#watch(raw);
-    raw.on('connect', () => {
+    whenConnected(raw, () => {
       if (this.#ending) return;
       this.#takeAddresses(raw);
       if (this.#keepAlive > 0) this.setKeepAlive(this.#keepAlive);
@@ -101,7 +141,7 @@ export class RealSocket implements Socket {
     this.#below = raw;
     this.#events = events;
     this.#watch(raw);
-    raw.on('connect', () => {
+    whenConnected(raw, () => {
       if (this.#ending) return;
       this.#takeAddresses(raw);
       events.reached?.();
@@ -214,13 +254,15 @@ export class RealSocket implements Socket {
 
   get buffered(): number {
     if (this.#security === null && !this.#waiting) return 0;
+    if (this.#early !== null) return this.#early.reduce((sum, piece) => sum + piece.length, 0);
     const length = this.#raw?.writableLength ?? 0;
     return this.#security === null ? length : Math.max(0, length - UNDER_WAY_BYTES);
   }
 
   write(bytes: Uint8Array, length: number = bytes.length): boolean {
     const raw = this.#raw;
-    if (raw === null || !raw.writable) return true;
+    if (raw === null) return this.#writeEarly([bytes.subarray(0, length)]);
+    if (!raw.writable) return true;
     if (this.#security !== null) return this.#writeSecure(raw, bytes.subarray(0, length));
     const isFirst = this.#descriptor !== NO_DESCRIPTOR && this.buffered === 0;
     const taken = isFirst ? writeDirectly(this.#descriptor, bytes, length) : 0;
@@ -241,7 +283,8 @@ export class RealSocket implements Socket {
 
   writev(pieces: readonly Uint8Array[]): boolean {
     const raw = this.#raw;
-    if (raw === null || !raw.writable) return true;
+    if (raw === null) return this.#writeEarly(pieces);
+    if (!raw.writable) return true;
     const [first] = pieces;
     if (first === undefined) return true;
     if (pieces.length === 1) return this.write(first);
@@ -267,17 +310,20 @@ export class RealSocket implements Socket {
 
   end(): void {
     this.#ending = true;
+    if ((this.#early?.length ?? 0) === 0) this.#stopDialing();
     if (this.#raw === null) this.#below?.destroy();
     else this.#raw.destroySoon();
   }
 
   destroy(): void {
     this.#ending = true;
+    this.#stopDialing();
     (this.#raw ?? this.#below)?.destroy();
   }
 
   reset(): void {
     this.#ending = true;
+    this.#stopDialing();
     const raw = this.#below ?? this.#raw;
     // A reset fails during a shutdown, and then Node.js can never close the socket or end the thread.
     const isShuttingDown = this.#raw?.writableEnded === true && this.#raw.writableLength === 0;
@@ -325,6 +371,11 @@ export class RealSocket implements Socket {
     this.#waiting = false;
     this.#events?.drained?.();
   };
+}
+
+function whenConnected(raw: net.Socket, then: () => void): void {
+  if (raw.pending) raw.on('connect', then);
+  else then();
 }
 
 function exceeds(pieces: readonly Uint8Array[], limit: number): boolean {
