@@ -19,6 +19,8 @@ export interface Limits {
   readonly proxiedBytes: number;
   /** A longer reply is measured before it is encoded, and even a write's reply may then be refused. */
   readonly unmeasuredReplyBytes: number;
+  /** With this many bytes on their way to a node, heartbeats also take its priority link. */
+  readonly backlogBytes: number;
 }
 
 /**
@@ -35,4 +37,5 @@ export const LIMITS: Limits = {
   proxiedCommands: 100_000,
   proxiedBytes: 32 * MEGABYTE,
   unmeasuredReplyBytes: MEGABYTE,
+  backlogBytes: 128 * 1024,
 };

@@ -1,11 +1,10 @@
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { NodeId } from '../../base/ids.ts';
+import { LIMITS } from '../../base/limits.ts';
 import type { Raft } from '../../raft/raft.ts';
 import { FRAME_ALIVE } from './frame.ts';
 import type { LinkEvents, PeerLink } from './peer-link.ts';
 
-/** With this many bytes on their way, a consensus link is backlogged: they take 10 ms at 100 Mbit/s. */
-const BACKLOG_BYTES: number = 128 * 1024;
 /** Frames that are never acknowledged count as a backlog for this many ms. */
 const UNACKNOWLEDGED_TIME = 1000;
 /** Milliseconds between the frames that show whether an idle link still works. */
@@ -66,7 +65,7 @@ export class PriorityLinks {
     const isBacklogged =
       main.buffered > 0 ||
       this.#raft.now < this.#backloggedUntil ||
-      this.#entryBytesInFlight(main.id) >= BACKLOG_BYTES;
+      this.#entryBytesInFlight(main.id) >= LIMITS.backlogBytes;
     if (!isBacklogged) return undefined;
     this.#hasOutput = true;
     return this.#links.get(main);
@@ -82,7 +81,7 @@ export class PriorityLinks {
   broadcast(frames: readonly Uint8Array[]): void {
     let bytes = 0;
     for (const piece of frames) bytes += piece.length;
-    if (bytes >= BACKLOG_BYTES) this.#backloggedUntil = this.#raft.now + UNACKNOWLEDGED_TIME;
+    if (bytes >= LIMITS.backlogBytes) this.#backloggedUntil = this.#raft.now + UNACKNOWLEDGED_TIME;
   }
 
   flush(): void {

@@ -21,6 +21,7 @@ const SMALL: Readonly<Partial<Record<keyof Limits, readonly number[]>>> = {
   reruns: [1, 3],
   proxiedCommands: [1, 4],
   proxiedBytes: [1, 200],
+  backlogBytes: [1],
 };
 
 /** Half of the scenarios lower some limits. The room for replies matters only to a client with large ones. */
