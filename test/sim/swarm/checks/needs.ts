@@ -183,7 +183,10 @@ export function canCall(group: Group, other: Group): boolean {
 }
 
 /** Whether a leader refuses writes because of the disk reserve, or of failing snapshots. */
-export function hasShortage({ verdict }: LogSpace): boolean {
+export function hasShortage(space: LogSpace): boolean {
+  const { verdict } = space;
+  // A node of release 0.3.
+  if (verdict === undefined) return space.shortage.verdict !== 'none';
   return verdict.growthRefusal !== null || verdict.refusal === SNAPSHOTS_FAIL;
 }
 
