@@ -83,6 +83,7 @@ export class Groups implements LocalGroups {
   readonly policy: ForwardingPolicy;
   readonly sessions: GroupSessions;
   readonly crossGroup: Coordinator;
+  readonly hints: RouteHints;
   readonly locks: LockQueue;
   readonly changes: ChangeWatch;
   readonly definitions: Definitions;
@@ -139,11 +140,11 @@ export class Groups implements LocalGroups {
     this.sessions = new GroupSessions(host, links);
     this.crossGroup = new Coordinator(host, this, this.sessions);
     const allGroups = allGroupsDestination({ host, store, sessions: this.sessions }, calls);
-    const hints = new RouteHints(host, store, calls);
+    this.hints = new RouteHints(host, store, calls);
     const policy = new ForwardingPolicy(host, {
       store,
       links,
-      hints,
+      hints: this.hints,
       allGroups,
       coordinator: this.crossGroup,
     });

@@ -24,6 +24,38 @@ t.test('clients are served in their order, from the keys in theirs', async (t) =
   );
 });
 
+t.test('a later push to an earlier key waits for the pop of the first', async (t) => {
+  for (const pusher of [connect(), connect(s.leader(0))]) {
+    for (const keys of [
+      ['a', 'b', 'c'],
+      ['c', 'b', 'a'],
+      ['{c}2', 'a', 'c'],
+      ['c', 'a', 'b'],
+    ]) {
+      const worker = blocked('BRPOP', ...keys, 0);
+      s.pass(600);
+      pusher.call('RPUSH', keys[2], 'one');
+      // That is the time of two messages: to the worker's node, and from there to the other groups.
+      s.pass(0.8);
+      pusher.call('RPUSH', keys[0], 'two');
+      t.same(worker.next(), [keys[2], 'one']);
+      pusher.call('DEL', ...keys);
+    }
+  }
+});
+
+t.test('the timeout holds for clients that wait for their turn', async (t) => {
+  const { network } = s.simulation;
+  const link = [s.leader(2).machine.name, follower().machine.name];
+  const workers = Array.from({ length: 30 }, () => connect());
+  network.setLatency(...link, { ...network.options.latency, minimum: 150 });
+  t.teardown(() => network.setLatency(...link, network.options.latency));
+  const start = s.simulation.now;
+  for (const worker of workers) worker.send('BRPOP', 'a', 'c', 1);
+  for (const worker of workers) t.equal(worker.next(), null);
+  t.ok(s.simulation.now - start < 1500, `after ${s.simulation.now - start} ms`);
+});
+
 t.test('a client that hangs up or is unblocked takes nothing', async (t) => {
   const unblocked = blocked('BLMOVE', 'a', 'c', 'LEFT', 'LEFT', 0);
   t.equal(producer.call('CLIENT', 'UNBLOCK', unblocked.id, 'ERROR'), 1);

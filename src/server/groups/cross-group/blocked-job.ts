@@ -38,6 +38,8 @@ export class BlockedJob implements Sleeper {
   /** Those that have woken it since its last attempt began, and those that this attempt answers. */
   #woken: Set<Signal> = new Set();
   #answering: Set<Signal> = new Set();
+  /** Set only for an attempt that begins the moment that a push is reported. */
+  #pushedKey: string | undefined;
   #isTrying = true;
   isStalled = false;
   #timer: Timer | null = null;
@@ -81,9 +83,12 @@ export class BlockedJob implements Sleeper {
     );
   }
 
-  wake(signal: Signal): void {
+  wake(signal: Signal, pushedKey?: string): void {
     this.#woken.add(signal);
-    if (!this.#isTrying) this.#try();
+    if (this.#isTrying) return;
+    this.#pushedKey = pushedKey;
+    this.#try();
+    this.#pushedKey = undefined;
   }
 
   /** An attempt that is under way may take an element, so it ends first. */
@@ -100,16 +105,37 @@ export class BlockedJob implements Sleeper {
     this.#timer = this.#parts.host.world.timers.after(STALL_TIME, () => {
       this.isStalled = true;
       this.#wakeOthers();
+      this.#limitTurn();
       this.#parts.host.touch();
     });
     if (this.line === null) this.#attempt();
     else this.#turns.take(this.line, this.#attempt);
   }
 
+  /**
+   * The timeout also ends the wait for a turn. A client that has yet to find its keys empty tries at
+   * once.
+   */
+  #limitTurn(): void {
+    const { line } = this;
+    const { host } = this.#parts;
+    if (line === null) return;
+    if (this.#timeLeft > 0) {
+      this.#timer = host.world.timers.after(Math.min(MAX_DELAY, this.#timeLeft), () => {
+        this.#limitTurn();
+        host.touch();
+      });
+    } else if (!this.#job.pending.hasWaited) this.#turns.skip(line, this.#attempt);
+    else if (this.#turns.cancel(line, this.#attempt)) this.#finish(this.#blocking.timedOut);
+  }
+
+  readonly #givesUp = (): boolean =>
+    this.#unblocked !== null || (this.#job.pending.hasWaited && this.#timeLeft <= 0);
+
   readonly #attempt = (): void => {
     this.#answering = this.#woken;
     this.#woken = new Set();
-    this.#job.run((reply) => {
+    const ended: Done = (reply) => {
       // In an outage, clients must not time out one after the other.
       const backlog = isError(reply) ? Number.POSITIVE_INFINITY : this.#job.transaction.backlog;
       if (this.line !== null) this.#turns.end(this.line, backlog);
@@ -117,7 +143,8 @@ export class BlockedJob implements Sleeper {
       if (isOfType && this.#job.pending.hasWaited && this.#blocking.noticesDeletion !== true)
         this.#tryRightTypes();
       else this.#tried(reply);
-    });
+    };
+    this.#job.run(ended, { pushedKey: this.#pushedKey, givesUp: this.#givesUp });
   };
 
   /** As in Redis, a key that gets another type while the client waits counts as empty. */
@@ -172,7 +199,8 @@ export class BlockedJob implements Sleeper {
       this.#finish(isOutage ? interruption() : reply);
       return;
     }
-    this.#answering.clear();
+    // An attempt that was given up has not shown that the keys are empty.
+    if (!this.#givesUp()) this.#answering.clear();
     pending.hasWaited = true;
     if (this.#unblocked !== null) this.#finish(unblockedReply(pending, this.#unblocked));
     else if (this.#timeLeft <= 0) this.#finish(this.#blocking.timedOut);

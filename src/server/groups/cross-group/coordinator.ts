@@ -16,7 +16,6 @@ import type { GroupSessions } from '../keyspace/group-session.ts';
 import type { SlotStore } from '../slot-store.ts';
 import { BlockedJob } from './blocked-job.ts';
 import { Caller } from './caller.ts';
-import { CommitBatching } from './commit-batching.ts';
 import type { Contacts } from './contacts.ts';
 import { type Counters, Job, type JobParts, persist } from './job.ts';
 import { Pipeline } from './pipeline.ts';
@@ -28,6 +27,7 @@ import { operation, type Word } from './work.ts';
 
 export interface CoordinatorParts {
   readonly store: SlotStore;
+  readonly hints: { refresh(): void };
   readonly suggestions: { note(keys: readonly KeyName[], isScript: boolean): void };
 }
 
@@ -66,7 +66,7 @@ export class Coordinator implements Cluster, Destination {
       caller,
       sessions,
       counters: this.counters,
-      batching: new CommitBatching(host),
+      refreshRoutes: () => others.hints.refresh(),
       timeout,
     };
     this.#reach = new Reach(host.table);

@@ -8,7 +8,6 @@ import type { PendingReply } from '../../session/session.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
 import { type Caller, LEVEL_TOO_LOW, type Principal } from './caller.ts';
-import type { CommitBatching } from './commit-batching.ts';
 import type { Plan } from './plan.ts';
 import { Recipe } from './recipes.ts';
 import { BEHIND_STUCK_LOCK, type Result, SLOT_IN_MOVE } from './result.ts';
@@ -19,6 +18,8 @@ import { type GroupAnswer, operation, type Steps, type Work } from './work.ts';
 const MAX_BACKOFF = 20;
 /** The same behind a stuck lock, which may last long, since each attempt briefly locks other groups. */
 const MAX_LONG_BACKOFF = 200;
+/** Attempts that find a slot moved, after which this node no longer waits for its own log to say where. */
+const MOVED_BEFORE_REFRESH = 3;
 /** Refusals that an unsharded cluster reports as a discarded transaction. */
 const DISCARDS = /^(ERR|OOM|MISCONF|NOREPLICAS|NOPERM) /;
 
@@ -37,25 +38,40 @@ export interface JobParts {
   readonly caller: Caller;
   readonly sessions: GroupSessions;
   readonly counters: Counters;
-  readonly batching: CommitBatching;
+  /** Asks the other groups for their slot maps, since this node's may be old. */
+  refreshRoutes(): void;
   /** Milliseconds after which no new attempt begins. */
   timeout(): number;
 }
 
+interface Persistence {
+  readonly transaction?: Pick<Transaction, 'progressedAt'>;
+  /** Whether the client no longer waits. The result then has no reply. */
+  readonly givesUp?: (() => boolean) | undefined;
+}
+
+/** What an attempt of a blocked client knows beyond its command. */
+export interface Wake extends Pick<Persistence, 'givesUp'> {
+  /** The key that has just got an element. */
+  readonly pushedKey?: string | undefined;
+}
+
 /** Makes attempts until one has a result, or the time is over. */
 export function persist(
-  { host, cluster, caller, counters, timeout }: JobParts,
+  { host, cluster, caller, counters, timeout, refreshRoutes }: JobParts,
   principal: Principal,
   attempt: () => Steps<Result>,
   done: (result: Result) => void,
-  transaction?: Pick<Transaction, 'progressedAt'>,
+  { transaction, givesUp }: Persistence = {},
 ): void {
   let deadline = host.now() + timeout();
   let backoff = 0;
+  let moved = 0;
   let { ranges } = cluster.view.state;
   const start = (): void => caller.run(attempt(), principal, ended);
   const retry = (result: Result): void => {
     counters.retries++;
+    if (result === SLOT_IN_MOVE && ++moved >= MOVED_BEFORE_REFRESH) refreshRoutes();
     if (result.kind === 'again') start();
     else host.world.timers.after(delayAfter(result), start);
   };
@@ -76,6 +92,7 @@ export function persist(
     const isGone = typeof principal !== 'string' && principal.isGone;
     if (!('error' in result) || result.kind === 'failed' || result.kind === 'unanswered')
       done(result);
+    else if (givesUp?.() === true) done({ kind: 'done', replies: [] });
     else if (host.now() >= deadline || isGone) done({ kind: 'failed', error: result.error });
     else retry(result);
   };
@@ -100,6 +117,7 @@ export class Job {
   readonly plan: Plan;
   /** The answer of the one group that it was sent to, if it has not run there. */
   refusal: GroupAnswer | null = null;
+  #pushedKey: string | undefined;
 
   constructor(parts: JobParts, pending: PendingReply, body: Buffer, done: Done) {
     const { table } = parts.host;
@@ -122,11 +140,11 @@ export class Job {
   }
 
   #newTransaction(): Transaction {
-    const { cluster, host, caller, batching } = this.#parts;
+    const { cluster, host, caller } = this.#parts;
     const transaction = new Transaction(cluster, host.world.random.uint32());
     // A commit renews the tracking of keys, which must be in place before the client caches them.
     if (this.pending.session.tracking === null)
-      transaction.detach = (rest) => batching.commit(() => caller.run(rest, 'node', () => {}));
+      transaction.detach = (rest) => caller.run(rest, 'node', () => {});
     return transaction;
   }
 
@@ -138,20 +156,22 @@ export class Job {
   }
 
   /** Runs it without blocking. */
-  run(done: Done): void {
+  run(done: Done, { pushedKey, givesUp }: Wake = {}): void {
     const { request } = this;
     if (isError(request)) {
       this.#parts.host.later(() => done(request));
       return;
     }
     if (this.pending.hasWaited) this.transaction = this.#newTransaction();
-    this.#parts.batching.begin();
+    this.#pushedKey = pushedKey;
     const ended = (result: Result): void => {
-      this.#parts.batching.end();
       if (result.kind === 'failed' && result.error === LEVEL_TOO_LOW) this.#runByOldRules(done);
       else done(this.replyOf(result));
     };
-    persist(this.#parts, this.pending, this.#attempt, ended, this.transaction);
+    persist(this.#parts, this.pending, this.#attempt, ended, {
+      transaction: this.transaction,
+      givesUp,
+    });
   }
 
   readonly #attempt = (): Steps<Result> => {
@@ -160,7 +180,8 @@ export class Job {
     if (refusal !== null) return transaction.failed(this.plan, refusal);
     const [only] = work.operations;
     if (only === undefined || isExec(this.pending.command.name)) return transaction.run(work);
-    const recipe = new Recipe(this.#parts.host.table, transaction, only).steps();
+    const recipe = new Recipe(this.#parts.host.table, transaction, only).steps(this.#pushedKey);
+    this.#pushedKey = undefined;
     return recipe !== null && transaction.plan(work).parts.size > 1
       ? recipe
       : transaction.run(work);

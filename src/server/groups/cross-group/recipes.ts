@@ -30,15 +30,16 @@ export class Recipe {
     this.#keys = whole.keys.map(({ key }) => key);
   }
 
-  /** Null: the command has no recipe. */
-  steps(): Steps<Result> | null {
+  /** Null: the command has no recipe. `pushedKey` has just woken its client. */
+  steps(pushedKey?: string): Steps<Result> | null {
     const { name } = this.#whole.command;
     if (name === 'raft.version') return this.#transaction.peek({ operations: [this.#whole] });
     if (name === 'msetnx') return this.#setIfAbsent();
     if (name === 'smove') return this.#moveMember();
     if (name === 'xreadgroup') return this.#readGroups();
     if (/^(b?lmove|b?rpoplpush|raft\.unmove)$/.test(name)) return this.#moveElement();
-    return /^(b[lr]pop|bzpopm(in|ax)|b?[lz]mpop)$/.test(name) ? this.#popFirst() : null;
+    if (!/^(b[lr]pop|bzpopm(in|ax)|b?[lz]mpop)$/.test(name)) return null;
+    return pushedKey === undefined ? this.#popFirst() : this.#popPushed(pushedKey);
   }
 
   #step(words: readonly Word[]): Operation {
@@ -161,7 +162,19 @@ export class Recipe {
     const first = found.replies.findIndex(Boolean);
     this.#transaction.backlog = Number(found.replies[first]) || 0;
     if (first === -1) return done(NULL_ARRAY);
-    const checks = first === 0 ? [] : [this.#check(['exists', ...keys.slice(0, first)])];
+    return yield* this.#pop(first);
+  }
+
+  /** Locks the keys before this one at once, so that a later push to one of them waits behind the pop. */
+  *#popPushed(key: string): Steps<Result> {
+    this.#transaction.isUrgent = true;
+    const result = yield* this.#pop(this.#keys.indexOf(key));
+    this.#transaction.isUrgent = false;
+    return result;
+  }
+
+  *#pop(first: number): Steps<Result> {
+    const checks = first === 0 ? [] : [this.#check(['exists', ...this.#keys.slice(0, first)])];
     const pop = this.#step(withKeys(this.#whole, [first]));
     const result = yield* this.#transaction.run(this.#work([...checks, pop]));
     if (result.kind !== 'done') return result.kind === 'check' ? AGAIN : result;

@@ -12,7 +12,7 @@ const RETRY_DELAY = 100;
 
 export interface Sleeper {
   /** The key may have something for it. Unless it finds nothing, it must {@link Signal.wake} the next. */
-  wake(signal: Signal): void;
+  wake(signal: Signal, pushedKey?: string): void;
   /** Its attempt takes long, perhaps because of a group that the next client does not need. */
   readonly isStalled: boolean;
   /** Clients with the same line take turns, so they stall together. Null: it takes no turns. */
@@ -45,11 +45,11 @@ export class Signal {
   }
 
   /** An element is for one client, so they try one by one. An entry of a stream may be for all. */
-  wake(): void {
+  wake(isPushed = false): void {
     const [first] = this.#sleepers;
     if (this.#type === 'stream') for (const sleeper of [...this.#sleepers]) sleeper.wake(this);
     else {
-      first?.wake(this);
+      first?.wake(this, isPushed ? this.#name.key : undefined);
       if (first?.isStalled === true) this.#firstFree()?.wake(this);
     }
   }
@@ -90,7 +90,7 @@ export class Signal {
   #ended(before: number, reply: Reply): void {
     const version = reply === null ? before : Number(reply);
     // A missing key has no positive version. Only readers of a stream's group care that it is gone.
-    if (reply !== null && (!(version <= 0) || this.#type === 'stream')) this.wake();
+    if (reply !== null && (!(version <= 0) || this.#type === 'stream')) this.wake(version > 0);
     if (version < NEVER_EQUAL) this.#await(version);
     else this.#parts.host.world.timers.after(RETRY_DELAY, () => this.#await(NEVER_EQUAL));
   }

@@ -77,10 +77,13 @@ export class Transaction {
   /** The time is chosen before the decision, which takes a lock at the home and another round. */
   #fixesTime = false;
   #lockTimeout = 1;
+  #rerunsWhenBusy = 0;
   /** When a script has last got further. Its timeout counts from then, since its limits count work. */
   progressedAt: number = Number.NEGATIVE_INFINITY;
   /** Locks are taken one by one, the home's too. */
   isOrdered = false;
+  /** Locks are taken without a ping, and at the home too if it has checks. */
+  isUrgent = false;
   /** Of a pop: the elements of the key that it has last chosen. */
   backlog = 0;
   /** Null: the client waits for everything. */
@@ -136,6 +139,7 @@ export class Transaction {
     locks: ReadonlyMap<string, GroupPart>,
   ): Steps<GroupAnswer | null> {
     if (locks.size === 0) return null;
+    if (this.isUrgent) return yield* attempt.prepare(locks);
     const isOnlyLock = locks.size === 1 && attempt.prepared.size === 0;
     const awaited = [...plan.parts.keys()].filter((group) => !(isOnlyLock && locks.has(group)));
     return (yield* this.#ping(awaited, FRESH_FOR_LOCKS)) ?? (yield* attempt.prepare(locks));
@@ -286,11 +290,16 @@ export class Transaction {
     this.#lockTimeout = Math.max(this.#lockTimeout, Math.ceil(elections));
   }
 
+  #locksHome({ home, parts }: Plan): boolean {
+    if (this.isOrdered || this.#fixesTime) return true;
+    const hasChecks = parts.get(home)?.terms.checks !== undefined;
+    return parts.size > 1 && (this.needs.keys.size > 0 || (this.isUrgent && hasChecks));
+  }
+
   /** The parts that are not prepared as the plan has them. `locked` remembers those that are. */
   #newLocks(plan: Plan, locked: Map<string, string>): Map<string, GroupPart> {
     const parts = new Map<string, GroupPart>();
-    const locksHome =
-      this.isOrdered || this.#fixesTime || (this.needs.keys.size > 0 && plan.parts.size > 1);
+    const locksHome = this.#locksHome(plan);
     const elections = this.#lockTimeout + Math.floor(plan.weight / BYTES_PER_TIMEOUT);
     const timeout = Math.min(elections, MAX_LOCK_TIMEOUT) * this.#cluster.electionTimeout;
     for (const [group, planned] of plan.parts) {
@@ -366,7 +375,10 @@ export class Transaction {
       this.#lockTimeout = Math.min(2 * this.#lockTimeout, MAX_LOCK_TIMEOUT);
       return { kind: 'again', error: ABORTED };
     }
-    const kind = this.isOrdered ? 'later' : 'again';
+    // A script's new key may be in a group where it could not wait. The next attempt can.
+    const reruns = this.#reruns?.count ?? 0;
+    const kind = this.isOrdered && reruns === this.#rerunsWhenBusy ? 'later' : 'again';
+    this.#rerunsWhenBusy = reruns;
     this.isOrdered = true;
     return { kind, error: SLOT_LOCKED };
   }

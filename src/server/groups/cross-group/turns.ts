@@ -29,6 +29,14 @@ export class Turns {
     return this.#lines.get(keys)?.waiting.delete(attempt) === true;
   }
 
+  /** Begins the attempt out of turn, unless it has begun. */
+  skip(keys: string, attempt: () => void): void {
+    const line = this.#lines.get(keys);
+    if (line?.waiting.delete(attempt) !== true) return;
+    line.running++;
+    attempt();
+  }
+
   /** `backlog`: the elements that the attempt has seen. */
   end(keys: string, backlog: number): void {
     const line = this.#lines.get(keys) as Line;
