@@ -150,8 +150,7 @@ export class Server
     this.clients = new Clients((text) => this.complain(text), world, this.clientIdBase);
     this.waiting = new WaitingList(world, this.events);
     this.#output = new Output(world, this.waiting, () => {
-      this.proxy.member.connections.flush();
-      this.groups.links.flush();
+      this.proxy.flush();
       this.proxyLinks.flush();
     });
     this.node = this.#makeNode();

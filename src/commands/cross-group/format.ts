@@ -86,10 +86,13 @@ export interface PartHead extends Terms {
   readonly isTimed?: boolean;
   /** Its transaction writes nothing, so its lock ends by its timeout. Level 3 ignores this too. */
   readonly isRead?: boolean;
+  /** Its steps are those of pipelines: see `batch.ts`. Level 3 ignores this as well. */
+  readonly isBatch?: boolean;
 }
 
 const CALLS = ['prepare', 'decide', 'read'] as const;
 const [IS_SHARED, MAY_WAIT, IS_CHAINED, IS_RESP3, IS_TIMED, IS_READ] = [4, 8, 16, 32, 64, 128];
+const IS_BATCH = 256;
 
 /** What every part has goes by position, because it is often longer than the commands. */
 export function encodeHead(head: PartHead, terms: Omit<Terms, 'isShared'>): string {
@@ -101,7 +104,8 @@ export function encodeHead(head: PartHead, terms: Omit<Terms, 'isShared'>): stri
     (isChained ? IS_CHAINED : 0) |
     (protocol === 3 ? IS_RESP3 : 0) |
     (head.isTimed ? IS_TIMED : 0) |
-    (head.isRead ? IS_READ : 0);
+    (head.isRead ? IS_READ : 0) |
+    (head.isBatch ? IS_BATCH : 0);
   return JSON.stringify([flags, id, timeout ?? since, home ?? writers, terms]);
 }
 
@@ -122,6 +126,7 @@ export function decodeHead(json: string): PartHead | null {
       isChained: (flags & IS_CHAINED) !== 0,
       isTimed: (flags & IS_TIMED) !== 0,
       isRead: (flags & IS_READ) !== 0,
+      isBatch: (flags & IS_BATCH) !== 0,
       protocol: (flags & IS_RESP3) === 0 ? 2 : 3,
       timeout: isPrepare ? (number ?? 0) : undefined,
       since: isPrepare ? undefined : (number ?? undefined),

@@ -17,6 +17,7 @@ import { OOM } from '../errors.ts';
 import { READ_ONLY } from '../follow/state.ts';
 import { type IndexPart, indexPart, lastChangeOf } from '../search/group-parts.ts';
 import { failedCheck } from '../transactions/exec.ts';
+import { isPlainSet } from './batch.ts';
 import {
   answer,
   PART_HEAD,
@@ -211,7 +212,10 @@ function run(context: PartContext, { part, span }: Admitted, checked: Reply[]): 
   const { id, writers = [], timing } = head;
   const steps = part.steps.slice(checked.length);
   const scope = new KeyScope(keyspace, part);
-  const journal = needsJournal(head, steps) ? new Journal(keyspace, true) : undefined;
+  const mayOverflow =
+    context.replyLimit !== undefined && head.call !== 'read' && !steps.every(isPlainSet);
+  const journal =
+    mayOverflow || needsJournal(head, steps) ? new Journal(keyspace, true) : undefined;
   let replies: Reply[] = [];
   let changes = new Map<string, string>();
   let refusal: Reply[] | null = null;

@@ -8,6 +8,7 @@ import type { RunContext, Stopwatch } from '../command.ts';
 import { runUncharged, StepContext } from '../step.ts';
 import { isBounded } from '../transactions/bounded.ts';
 import { runSteps } from '../transactions/exec.ts';
+import { isBatch, isPlainSet, ReplyLimit } from './batch.ts';
 import { hasUndeclaredKeys } from './confined.ts';
 import type { PartHead, PartStep } from './format.ts';
 import { earlierTime, isTimed } from './part-time.ts';
@@ -19,12 +20,15 @@ export class PartContext extends StepContext {
   readonly #prng: Prng | undefined;
   /** This group is out of memory or disk space. `isShort` also counts the lenders. */
   readonly isOwnShort: boolean;
+  /** Set for a batch of pipelines. */
+  readonly replyLimit: ReplyLimit | undefined;
 
   /** `now` is the time of the transaction. */
   constructor(whole: RunContext, now: number, head: PartHead) {
     const { seed, loans } = head;
     super(whole, true, whole.isShort === true || loans?.some(({ isShort }) => isShort) === true);
     this.isOwnShort = whole.isShort === true;
+    this.replyLimit = isBatch(whole.keyspace, head) ? new ReplyLimit(head) : undefined;
     this.#prng = seed === undefined ? undefined : new Prng(0, seed);
     // At level 3, the time of an earlier run also counts for deadlines.
     this.now = asUnixMs(isTimed(whole.keyspace, head) ? now : earlierTime(head, now));
@@ -53,21 +57,32 @@ export function needsJournal(head: PartHead, steps: readonly PartStep[]): boolea
 
 /** Throws if the budget runs out. */
 export function runCharged(context: PartContext, steps: readonly PartStep[]): Reply[] {
-  if (isSureToFinish(steps)) return runGranted(context, steps);
-  if (steps.length === 1) return steps.map((step) => runOne(context, step));
+  if (isSureToFinish(steps)) return runGranted(context, steps, context.replyLimit);
   const isWrite = steps.some(({ command }) => command.kind === 'write');
-  return runSteps(context, steps, isWrite);
+  const replies =
+    steps.length === 1
+      ? steps.map((step) => runOne(context, step))
+      : runSteps(context, steps, isWrite);
+  context.replyLimit?.spend(replies);
+  return replies;
 }
 
 /** For steps that are known to fit a budget. Each gets the largest, because the dataset may have grown. */
-export function runGranted(context: PartContext, steps: readonly PartStep[]): Reply[] {
+export function runGranted(
+  context: PartContext,
+  steps: readonly PartStep[],
+  limit?: ReplyLimit,
+): Reply[] {
   return steps.map((step) => {
     context.budget.begin(DEFAULT_ENTRY_BYTES);
+    let reply: Reply;
     try {
-      return runOne(context, step);
+      reply = runOne(context, step);
     } catch (error) {
-      return refusalOf(error);
+      reply = refusalOf(error);
     }
+    limit?.spend(reply);
+    return reply;
   });
 }
 
@@ -81,7 +96,9 @@ function runOne(context: PartContext, step: PartStep): Reply {
  * commit is sure to have the same, and otherwise none.
  */
 export function rehearse(context: PartContext, steps: readonly PartStep[]): Reply[] {
-  const isPredictable = isBounded(steps);
+  const isOfBatch = context.replyLimit !== undefined;
+  if (isOfBatch && steps.every(isPlainSet)) return steps.map(() => OK);
+  const isPredictable = isOfBatch || isBounded(steps);
   if (isPredictable && steps.every(({ command }) => command.name === 'mset'))
     return steps.map(() => OK);
   if (!isPredictable && isSureToFinish(steps)) return [];

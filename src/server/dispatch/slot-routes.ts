@@ -2,6 +2,7 @@ import { assert } from '../../base/assert.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import { standingOf } from '../../commands/definitions/stamps.ts';
+import { publish } from '../../commands/pubsub/publish.ts';
 import { CROSS_SLOT, movedTo } from '../../commands/slots/errors.ts';
 import { slotOfKeys } from '../../commands/slots/slot-of.ts';
 import { EXEC_READ, EXEC_WRITE } from '../../commands/transactions/exec.ts';
@@ -64,6 +65,12 @@ export function routeBySlot(
     return session.transport.kind === 'proxy' ? BOUNCE : PROXY;
   }
   if (slot === NO_SLOT) {
+    if (
+      command.name === publish.name &&
+      session.mode.crossesGroups &&
+      session.proxied?.isIdle === false
+    )
+      return PROXY;
     if (session.isStandalone) return toAllGroups(groups, replica, task);
     // Its node has yet to learn that the group is sharded.
     const isMisled = isStandaloneClient(session) && policyOf(command) !== null;
@@ -73,7 +80,7 @@ export function routeBySlot(
   // The client's node sends it on to the slot's next group.
   if (session.transport.kind === 'proxy') return isOpen || !replica.servesReads ? null : BOUNCE;
   if (groups.policy.proxiesSlot(session, slot)) {
-    return isOpen && replica.isLeader && session.proxied?.isIdle !== false ? null : PROXY;
+    return isOpen && replica.isLeader && !isInPipeline(session) ? null : PROXY;
   }
   if (slots.holder(slot) !== slots.state.self) {
     // EXEC has this slot only if its commands were queued after ASKING.
@@ -85,6 +92,14 @@ export function routeBySlot(
     return { kind: 'refuse', reply: redirection(groups, slots, slot, session) };
   }
   return isOpen || !replica.isLeader ? null : held.forSlotMap(MOVE_STALLED);
+}
+
+/** Whether the proxy has earlier commands of the client, or is likely to batch this one with the next. */
+function isInPipeline({ proxied, transport, pending }: Session): boolean {
+  if (proxied === null) return false;
+  return (
+    !proxied.isIdle || (proxied.usesBatches && pending === 0 && transport.hasMoreInput === true)
+  );
 }
 
 /**

@@ -42,6 +42,8 @@ export class ProxiedCommand {
   isSent = false;
   /** Its number on the link of its latest attempt. */
   sequence = 0;
+  /** It was in a batch that has failed, and joins no other. */
+  goesSingly = false;
   /** A leader has refused it. */
   wasRefused = false;
   /** What the leader of this node's group had applied when it refused the command, if it has. */
@@ -99,6 +101,8 @@ export class ClientQueue {
   isBackingOff = false;
   /** A command has followed the slot map, so replies and invalidations may come by different links. */
   hasGoneBySlot = false;
+  /** Its latest pipeline went in batches, so the next one begins here even if this node could run it. */
+  usesBatches = false;
   /** This node has become the leader, and has begun to run commands of this queue itself. */
   hasRunHere = false;
 

@@ -1,6 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import { NO_NODE, type UnixMs } from '../../base/ids.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { Queue } from '../../base/queue.ts';
 import { notRun } from '../../commands/cross-group/verdict.ts';
 import { interruptedAt, interruption } from '../../replica/outcomes/interruption.ts';
 import { EncodedReply, ErrorReply, isError, type Reply } from '../../resp/reply.ts';
@@ -57,7 +58,11 @@ export interface SlotRouting {
 
 export interface ProxyClientHost extends MemberLinkHost {
   touch(): void;
-  readonly groups: { readonly policy: SlotRouting; readonly links: { close(): void } };
+  readonly groups: {
+    readonly policy: SlotRouting;
+    readonly links: { flush(): void; close(): void };
+    readonly crossGroup: { readonly batches: { take(queue: ClientQueue): boolean; flush(): void } };
+  };
   readonly dispatcher: {
     /** This node leads: runs a command that no other node has run, in its place. */
     runHere(pending: PendingReply, body: Buffer): void;
@@ -73,7 +78,8 @@ type Next = Destination | ErrorReply | 'here';
  * 1. It joins its client's queue.
  * 2. At the front it gets a destination: this group's leader (`member-link.ts`), or by the slot map another
  *    group's leader or this node's coordinator (`groups/proxy/policy.ts`). It is sent as soon as the client
- *    has no unsettled command elsewhere. If this node leads by then, it runs here.
+ *    has no unsettled command elsewhere. If this node leads by then, it runs here. A pipeline that
+ *    would wait like this again and again goes in batches instead (`groups/pipelines/`).
  * 3. A reply goes to the client. After a refusal the command has not run, and returns to the queue.
  * 4. If the reply is lost, the link finds out from the group's log whether it has run (`in-doubt.ts`).
  * 5. A command that no leader takes in time gets an error. TIMEOUT means that its outcome is unknown.
@@ -85,6 +91,8 @@ export class ProxyClient implements LinkEvents {
   readonly fates: Fates;
   /** The queues in which a command waits to be sent. */
   readonly #backlog: Set<ClientQueue> = new Set();
+  /** Those among them whose pipeline is still being read. */
+  readonly #gathering: Queue<ClientQueue> = new Queue();
   #isClosed = false;
   /** The commands that are sent and not settled. */
   outstanding = 0;
@@ -140,7 +148,10 @@ export class ProxyClient implements LinkEvents {
     const { queue } = command;
     queue.bytes = (queue.isIdle ? 0 : queue.bytes) + body.length;
     const next = queue.waiting.length === 0 ? this.#next(command) : null;
-    if (next !== null) {
+    if (command.isBySlot && queue.isIdle && pending.session.transport.hasMoreInput === true) {
+      this.#gathering.push(queue);
+      this.#host.touch();
+    } else if (next !== null) {
       this.#go(command, next);
       return;
     }
@@ -157,6 +168,15 @@ export class ProxyClient implements LinkEvents {
     this.outstanding += this.member.unanswered.size - before;
   }
 
+  /** The turn ends: sends what has been gathered. */
+  flush(): void {
+    const { links, crossGroup } = this.#host.groups;
+    while (this.#gathering.length > 0) this.advance(this.#gathering.shift() as ClientQueue);
+    crossGroup.batches.flush();
+    this.member.connections.flush();
+    links.flush();
+  }
+
   advanceAll(): void {
     for (const queue of this.#backlog) if (queue.sent === 0) this.advance(queue);
   }
@@ -166,6 +186,10 @@ export class ProxyClient implements LinkEvents {
     for (let command = waiting[0]; command !== undefined; command = waiting[0]) {
       const next = this.#next(command);
       if (next === null) return;
+      if (queue.sent === 0 && command.isBySlot) {
+        queue.usesBatches = waiting.length > 1 && this.#host.groups.crossGroup.batches.take(queue);
+        if (queue.usesBatches) return;
+      }
       this.#takeOut(command);
       command.sentAt = this.#host.now();
       this.#go(command, next);
@@ -232,7 +256,27 @@ export class ProxyClient implements LinkEvents {
   finish(command: ProxiedCommand, reply: Reply): void {
     this.#settle(command);
     command.pending.session.finish(command.pending, reply);
-    this.advance(command.queue);
+    if (command.queue.sent === 0) this.advance(command.queue);
+  }
+
+  /** The first commands of a queue join a batch. Either {@link finish} or {@link sendSingly} follows. */
+  handOver(commands: readonly ProxiedCommand[], to: Destination): void {
+    for (const command of commands) {
+      this.#takeOut(command);
+      command.queue.noteSent(command, to);
+    }
+    this.outstanding += commands.length;
+  }
+
+  /** Their batch has had no effect. */
+  sendSingly(commands: readonly ProxiedCommand[]): void {
+    for (const command of commands) {
+      this.#settle(command);
+      command.goesSingly = true;
+      command.waitsSince = this.#host.now();
+      this.#retry(command);
+      if (command.queue.sent === 0) this.advance(command.queue);
+    }
   }
 
   replied(

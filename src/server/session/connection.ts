@@ -155,6 +155,10 @@ export class Connection implements Transport, SocketEvents {
     this.#parser.limits = this.#limits();
   }
 
+  get hasMoreInput(): boolean {
+    return this.#parser.buffered > 0;
+  }
+
   get queryBufferBytes(): number {
     return this.#parser.buffered;
   }

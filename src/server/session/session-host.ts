@@ -45,6 +45,8 @@ export interface TransportOf<Session> {
   /** Output has grown that cannot be flushed yet. */
   activate?(): void;
   close(): void;
+  /** Another command has arrived behind the one that is being dispatched. */
+  readonly hasMoreInput?: boolean;
   /** `own`: not a client's, but for this node's own commands. */
   readonly kind: 'socket' | 'proxy' | 'own';
 }

@@ -39,7 +39,11 @@ export class Session implements LocalSession {
   mode: ClientMode;
   readonly replies: Replies<Session, PendingReply>;
   /** Its queue in the proxy; null until it has a proxied command. */
-  proxied: { readonly isIdle: boolean; readonly hasGoneBySlot: boolean } | null = null;
+  proxied: {
+    readonly isIdle: boolean;
+    readonly hasGoneBySlot: boolean;
+    readonly usesBatches: boolean;
+  } | null = null;
   /** Set by the waiting list. */
   waiter: Waiter | null = null;
   /** Set for the client of another node. */

@@ -62,6 +62,16 @@ export class PlainClient {
     this.#socket.write(encodeCommand(words.map(String)));
   }
 
+  /** Sends the commands in one packet. */
+  sendAll(commands) {
+    this.#socket.write(Buffer.concat(commands.map((words) => encodeCommand(words.map(String)))));
+  }
+
+  pipeline(commands) {
+    this.sendAll(commands);
+    return commands.map(() => this.next());
+  }
+
   next() {
     this.#await(() => this.heard.length > 0);
     if (this.heard.length > 0) return this.heard.shift();

@@ -219,6 +219,7 @@ function partWords(
     const { id, since, writers, mayWait } = call;
     head = { call: 'decide', id, mayWait, isShared, since, writers, isChained, isTimed };
   }
+  if (call.part.isBatch === true) head = { ...head, isBatch: true };
   const name = call.kind === 'read' ? PART_READ : PART_WRITE;
   const json = encodeHead(head, timing === undefined ? terms : { ...terms, timing });
   const words: Word[] = [name, json, values, `${watches.length}`];

@@ -28,7 +28,14 @@ const SHOWS_TIME: ReadonlyMap<string, Test> = new Map([
   ['set', hasAbsoluteDeadline],
 ]);
 
+/** A batch of pipelines gets all its replies from `prepare`, so these writes and those of streams count too. */
+const SETS_DEADLINES: ReadonlySet<string> = new Set(
+  'getex msetex increx restore hexpire hpexpire hexpireat hpexpireat hgetex hsetex'.split(' '),
+);
+
 /** Whether the operation's reply, or a later one's, may depend on the time although no old key expires. */
-export function showsTime(operation: Operation): boolean {
-  return operation.isCheck !== true && SHOWS_TIME.get(operation.command.name)?.(operation) === true;
+export function showsTime(operation: Operation, isBatch = false): boolean {
+  const { name, kind, group } = operation.command;
+  if (isBatch && kind === 'write' && (group === 'stream' || SETS_DEADLINES.has(name))) return true;
+  return operation.isCheck !== true && SHOWS_TIME.get(name)?.(operation) === true;
 }

@@ -13,6 +13,7 @@ import type { UnblockWhy } from '../../proxy/protocol.ts';
 import type { Session } from '../../session/session.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
+import { Batches } from '../pipelines/batches.ts';
 import type { SlotStore } from '../slot-store.ts';
 import { BlockedJob } from './blocked-job.ts';
 import { Caller } from './caller.ts';
@@ -48,6 +49,7 @@ export class Coordinator implements Cluster, Destination {
   perSecond = 0;
   readonly table: CommandTable;
   readonly caller: Caller;
+  readonly batches: Batches;
   readonly resolver: Resolver;
   readonly counters: Counters = { oneGroup: 0, reads: 0, writes: 0, retries: 0, failures: 0 };
 
@@ -69,6 +71,7 @@ export class Coordinator implements Cluster, Destination {
       refreshRoutes: () => others.hints.refresh(),
       timeout,
     };
+    this.batches = new Batches(this.#parts, store);
     this.#reach = new Reach(host.table);
     this.#signals = new Signals(this.#parts);
     host.events.tick.add(() => this.#measure());
@@ -134,7 +137,6 @@ export class Coordinator implements Cluster, Destination {
   send(command: ProxiedCommand): void {
     const { pending, body } = command;
     const { session } = pending;
-    this.#lastView = this.view;
     const job: Job = new Job(this.#parts, pending, body, (reply) => {
       this.#count(job, command, reply);
       this.#host.proxy.finish(command, reply);
@@ -189,7 +191,6 @@ export class Coordinator implements Cluster, Destination {
 
   /** Locks all slots, and runs `write` in each group that has any, unless `check` fails in one. */
   inAllGroups(check: readonly Word[], write: readonly Word[], done: Done): void {
-    this.#lastView = this.view;
     const operations = [
       { ...operation(this.table, 0, check), isForAll: true, isCheck: true },
       { ...operation(this.table, 0, write), isForAll: true },

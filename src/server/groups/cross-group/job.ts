@@ -1,9 +1,9 @@
 import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
-import { discardedFor, type ExecRequest } from '../../../commands/transactions/exec.ts';
+import { discardedFor } from '../../../commands/transactions/exec.ts';
 import { type ErrorReply, isError, NULL_ARRAY, type Reply } from '../../../resp/reply.ts';
 import { SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
 import type { HeldRange } from '../../../slots/state.ts';
-import { clientCommands, decodeCommand, isExec } from '../../observe/carried.ts';
+import { decodeCommand, isExec } from '../../observe/carried.ts';
 import type { PendingReply } from '../../session/session.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
@@ -12,7 +12,7 @@ import type { Plan } from './plan.ts';
 import { Recipe } from './recipes.ts';
 import { BEHIND_STUCK_LOCK, type Result, SLOT_IN_MOVE } from './result.ts';
 import { type Cluster, Transaction } from './transaction.ts';
-import { type GroupAnswer, operation, type Steps, type Work } from './work.ts';
+import { type GroupAnswer, operation, type Steps, type Work, workOf } from './work.ts';
 
 /** Milliseconds between two attempts grow up to this. */
 const MAX_BACKOFF = 20;
@@ -127,14 +127,7 @@ export class Job {
     this.#body = body;
     this.done = done;
     this.request = whole.command.parse(whole.args);
-    if (isError(this.request)) this.work = { operations: [] };
-    else if (isExec(whole.command.name)) {
-      const { watches, steps } = this.request as ExecRequest;
-      const operations = clientCommands(whole.args).map((args, i) =>
-        operation(table, steps[i]?.db ?? 0, args),
-      );
-      this.work = { watches, operations };
-    } else this.work = { operations: [whole] };
+    this.work = isError(this.request) ? { operations: [] } : workOf(table, whole, this.request);
     this.transaction = this.#newTransaction();
     this.plan = this.transaction.plan(this.work);
   }

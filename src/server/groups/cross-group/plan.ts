@@ -102,7 +102,9 @@ export class Plan {
   /** Whether a reply depends on the transaction's time, in any group but `except`. */
   showsTime(except?: string): boolean {
     return this.#work.operations.some(
-      (one, i) => showsTime(one) && this.#splits[i]?.pieces.some(({ group }) => group !== except),
+      (one, i) =>
+        showsTime(one, this.#work.isBatch === true) &&
+        this.#splits[i]?.pieces.some(({ group }) => group !== except),
     );
   }
 
@@ -147,8 +149,9 @@ export class Plan {
    * last, which may wait.
    */
   #chooseHome(groups: readonly string[]): string {
-    if (groups.length < 2) return groups[0] ?? this.#view.state.self;
     const { home, patterns } = this.#needs;
+    if (home !== undefined && this.#work.isBatch === true) return home;
+    if (groups.length < 2) return groups[0] ?? this.#view.state.self;
     // A script's SCAN cursor holds in one group only.
     if (patterns.length > 0) return groups.at(-1) ?? NOWHERE;
     if (home !== undefined && groups.includes(home)) return home;
@@ -202,6 +205,7 @@ export class Plan {
     if (original !== undefined) terms.original = original;
     return {
       isShared: !(hasJoint ? operations : mine.map(({ operation }) => operation)).some(writes),
+      isBatch: this.#work.isBatch,
       terms,
       watches: watches.filter((watch) => this.ownerOf(watch) === group),
       steps: mine.map(({ operation, words }) => ({ db: operation.db, words })),

@@ -67,10 +67,9 @@ export function* committed(
   for (const [group, { steps }] of plan.parts) {
     if (group === plan.home) continue;
     const late = applied?.get(group);
-    const replies = [
-      ...(attempt.prepared.get(group)?.replies ?? []),
-      ...(late?.status === 'ok' ? late.replies : []),
-    ];
+    const early = attempt.prepared.get(group)?.replies ?? [];
+    const replies =
+      early.length < steps.length && late?.status === 'ok' ? [...early, ...late.replies] : early;
     if (replies.length !== steps.length) return { kind: 'unanswered', error: UNAPPLIED };
     byGroup.set(group, replies);
   }

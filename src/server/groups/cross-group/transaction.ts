@@ -153,6 +153,16 @@ export class Transaction {
     return (yield* this.#read(plan, false)) ?? AGAIN;
   }
 
+  /** Makes one round of a read without locks. */
+  *readOnce(work: Work): Steps<Result> {
+    const plan = this.plan(work);
+    return (
+      (plan.unserved === null && plan.isRead
+        ? yield* this.#read(plan, plan.parts.size > 1)
+        : null) ?? AGAIN
+    );
+  }
+
   /** Null: a key has changed, has expired or is locked. */
   *#read(plan: Plan, isAtomic: boolean): Steps<Result | null> {
     const groups = [...plan.parts.keys()];
@@ -313,6 +323,7 @@ export class Transaction {
       const terms = isLimited ? { ...part.terms, maxLoan: SMALL_LOAN } : part.terms;
       parts.set(group, {
         isShared: part.isShared,
+        isBatch: part.isBatch,
         terms,
         watches: part.watches,
         steps: part.steps,

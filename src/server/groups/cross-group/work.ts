@@ -3,10 +3,11 @@ import type { DataCommand } from '../../../commands/command.ts';
 import type { CommandTable } from '../../../commands/command-table.ts';
 import type { Detail, KeyName, Terms } from '../../../commands/cross-group/format.ts';
 import { keysOfCommand } from '../../../commands/slots/keys-of.ts';
-import type { Watch } from '../../../commands/transactions/exec.ts';
+import type { ExecRequest, Watch } from '../../../commands/transactions/exec.ts';
 import { Args } from '../../../resp/args.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
 import type { Answer, Flow } from '../../../slots/commit/calls.ts';
+import { clientCommands, isExec } from '../../observe/carried.ts';
 
 export type Word = string | Uint8Array;
 
@@ -26,6 +27,8 @@ export interface Operation {
 export interface Work {
   readonly operations: readonly Operation[];
   readonly watches?: readonly Watch[];
+  /** The operations are those of pipelines. */
+  readonly isBatch?: boolean;
   /** See {@link Terms.original}. Empty: the client sees nothing of it, so it needs no permission. */
   readonly original?: readonly string[];
 }
@@ -34,6 +37,7 @@ export interface Work {
 export interface GroupPart {
   readonly isShared: boolean;
   readonly terms: Omit<Terms, 'isShared'>;
+  readonly isBatch?: boolean | undefined;
   /** Of its lock. */
   readonly timeout?: number;
   /** For a read of this node's own: the milliseconds after which it goes on without the answer. */
@@ -63,6 +67,16 @@ export function operation(
   const command = table.resolveInternal(args);
   assert(!isError(command) && command.kind !== 'local', 'an operation is a dataset command');
   return { db, command, args, keys: keysOfCommand(command, args, db) };
+}
+
+/** Returns the work of a client's command, which for an EXEC is that of its steps. */
+export function workOf(table: CommandTable, whole: Operation, request: unknown): Work {
+  if (!isExec(whole.command.name)) return { operations: [whole] };
+  const { watches, steps } = request as ExecRequest;
+  const operations = clientCommands(whole.args).map((args, i) =>
+    operation(table, steps[i]?.db ?? 0, args),
+  );
+  return { watches, operations };
 }
 
 /** A shorter argument is cheaper as a string than as a view. */

@@ -46,6 +46,10 @@ export class GroupSessions {
     return this.#led(group)?.applied ?? this.#links.linkTo(group).applied;
   }
 
+  isReachable(group: string): boolean {
+    return this.#led(group) !== null || this.#links.linkTo(group).isReady;
+  }
+
   /** This node's replica, if it leads that group. */
   #led(group: string | undefined): Replica | null {
     const { replica } = this.#host.node;
