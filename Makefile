@@ -196,8 +196,8 @@ jepsen-quick: build  ## the same with every workload, in three minutes (WORKLOAD
 jepsen-sharded: build  ## three pairs with witnesses, through moves, partitions, kills and lost disks (TIME=60 WORKLOAD=)
 	@$(JEPSEN) --groups 3 --nodes 6 --proxy all --log default --faults moves,partition,members-wipe
 
-jepsen-cross: build  ## transactions across three groups, through moves, partitions and kills (TIME=60 WORKLOAD=appends,banks,leases)
-	@$(JEPSEN) --groups 3 --nodes 6 --standalone yes --log default --workload appends,banks,leases \
+jepsen-cross: build  ## transactions across three groups, through moves, partitions and kills (TIME=60 WORKLOAD=appends,banks,leases,pipelines)
+	@$(JEPSEN) --groups 3 --nodes 6 --standalone yes --log default --workload appends,banks,leases,pipelines \
 	  --faults moves,partition,kill-coordinator $(call flags,NODES LOG WORKLOAD FAULTS)
 
 jepsen-matrix: build  ## every kind of fault with every workload: two hours (TIME=60 LANES=1)

@@ -58,6 +58,22 @@ export class Client {
     return this.#follow([['MULTI'], ...commands, ['EXEC']], watchedOn);
   }
 
+  /** Each command has an answer of its own. After MOVED the next pipeline goes to the named node. */
+  async pipeline(sent: readonly (readonly string[])[]): Promise<Answer[]> {
+    const replies = await this.#exchange(sent);
+    const answers = Array.isArray(replies)
+      ? replies.map((reply) =>
+          isError(reply) ? ofError(reply.text, reply.text) : { kind: 'ok', reply },
+        )
+      : sent.map(() => replies);
+    const failure = answers.find(({ kind }) => kind !== 'ok');
+    if (failure === undefined) return answers;
+    this.#leave(failure);
+    const next = this.#redirected(failure.error);
+    if (next >= 0) this.#at = next;
+    return answers;
+  }
+
   async #follow(sent: readonly (readonly string[])[], watchedOn?: number): Promise<Answer> {
     for (let redirects = 0; ; redirects++) {
       if (watchedOn !== undefined && (watchedOn !== this.connections || redirects > 0)) {
@@ -96,6 +112,18 @@ export class Client {
   }
 
   async #once(sent: readonly (readonly string[])[]): Promise<Answer> {
+    const replies = await this.#exchange(sent);
+    if (!Array.isArray(replies)) return replies;
+    const last = replies.at(-1) ?? null;
+    if (isError(last)) return ofError(firstError(replies) ?? last.text, last.text);
+    // The rest of its transaction has happened.
+    const inner = Array.isArray(last) ? last.find(isError) : undefined;
+    if (inner !== undefined) return { kind: 'unknown', error: inner.text };
+    return { kind: 'ok', reply: last };
+  }
+
+  /** Returns the replies, or why there are none. */
+  async #exchange(sent: readonly (readonly string[])[]): Promise<Reply[] | Answer> {
     let connection: RespClient;
     try {
       connection = await this.#connect();
@@ -103,13 +131,7 @@ export class Client {
       return { kind: 'failed', error: `no connection: ${text(error)}` };
     }
     try {
-      const replies = await within(PATIENCE, connection.pipeline(sent));
-      const last = replies.at(-1) ?? null;
-      if (isError(last)) return ofError(firstError(replies) ?? last.text, last.text);
-      // The rest of its transaction has happened.
-      const inner = Array.isArray(last) ? last.find(isError) : undefined;
-      if (inner !== undefined) return { kind: 'unknown', error: inner.text };
-      return { kind: 'ok', reply: last };
+      return await within(PATIENCE, connection.pipeline(sent));
     } catch (error) {
       this.close();
       return { kind: 'unknown', error: text(error) };

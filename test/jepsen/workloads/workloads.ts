@@ -6,6 +6,7 @@ import { Counters, Ids } from './counters.ts';
 import { Deadlines } from './deadlines.ts';
 import { Leases } from './leases.ts';
 import { Messages } from './messages.ts';
+import { Pipelines } from './pipelines.ts';
 import { Queues } from './queues.ts';
 import { Registers } from './registers.ts';
 import { Sets } from './sets.ts';
@@ -30,6 +31,7 @@ const MAKERS: Readonly<Record<string, Maker>> = {
   banks: (_, isSpread) => erased(new Banks(isSpread)),
   deadlines: () => erased(new Deadlines()),
   leases: (_, isSpread) => erased(new Leases(isSpread)),
+  pipelines: (_, isSpread) => erased(new Pipelines(isSpread)),
   messages: (addresses) => erased(new Messages(addresses)),
 };
 

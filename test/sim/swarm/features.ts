@@ -25,6 +25,7 @@ import { crossBank } from './clients/cross-group/bank.ts';
 import { crossBatches, crossFlushes } from './clients/cross-group/batches.ts';
 import { crossDeadlines } from './clients/cross-group/deadlines.ts';
 import { crossLeases } from './clients/cross-group/leases.ts';
+import { longPipelines } from './clients/cross-group/long-pipelines.ts';
 import { crossMessages } from './clients/cross-group/messages.ts';
 import { crossPipelines } from './clients/cross-group/pipelines.ts';
 import { crossQueues } from './clients/cross-group/queues.ts';
@@ -76,7 +77,7 @@ export const SETTINGS = [...GENERAL_SETTINGS, ...DEPLOYMENTS.settings, ADVANCE_S
 
 const CROSS_GROUP: readonly Feature[] = [
   ...[crossBank, crossBatches, crossFlushes, crossTokens, crossQueues, crossSearch, autoPlacement],
-  ...[crossPipelines, crossMessages, crossDeadlines, crossFamilies, crossModelled],
+  ...[crossPipelines, longPipelines, crossMessages, crossDeadlines, crossFamilies, crossModelled],
   ...[crossReplies, crossLeases, crossVisitors],
   subscribers,
 ];
