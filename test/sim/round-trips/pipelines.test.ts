@@ -83,3 +83,19 @@ for (const geography of [ZONES, REGIONS]) {
     takes(t, 'INCR and GET in turns', [time(s, atFollower, pairs)], 2 * ab);
   });
 }
+
+t.test('a GET waits for one lock, and not for all transactions on its key', async (t) => {
+  const s = distantGroups(ZONES);
+  const clients = Array.from({ length: 11 }, () => new PlainClient(s.simulation, s.nodes[0]));
+  const reader = clients.pop();
+  const write = ['MSET', 'b', 1, 'c', 1];
+  const one = Math.ceil(time(s, reader, [write]));
+  for (const [i, key] of ['b', 'c'].entries()) {
+    s.pass(500);
+    for (const client of clients) client.send(...write);
+    s.pass(2 * one);
+    const since = s.simulation.now;
+    reader.call('GET', key);
+    takes(t, `GET ${key}`, [s.simulation.now - since], (i + 1) * ZONES.ab, 1.5 * one);
+  }
+});

@@ -264,7 +264,9 @@ export class LockQueue {
     if (this.#requeues.conflict(request) !== undefined) return true;
     if (request.slots === 'all' && this.#pieces.length > 0) return true;
     const isDraining = this.draining.length > 0 && touches(request, this.draining);
-    const goesFirst = (other: Waiter): boolean => other.order < order && !other.isStuck;
+    // A command on one slot takes no lock, so it need not sit out a whole line of transactions.
+    const goesFirst = (other: Waiter): boolean =>
+      !other.isStuck && (other.order < order || isOnOneSlot(other));
     return isDraining || this.#waiting.conflict(request, undefined, goesFirst) !== undefined;
   }
 
@@ -280,7 +282,10 @@ export class LockQueue {
       if (lock.index <= replica.applied) this.#appended.delete(lock);
     this.#appendPieces(replica);
     this.#appendRequeues(replica);
+    const { size } = this.#waiting;
     this.#host.waiting.wake('lock');
+    // A transaction may have waited only for commands behind it.
+    if (this.#waiting.size < size) this.#host.waiting.wake('lock');
   }
 }
 
@@ -307,6 +312,10 @@ function requestOfPart({ keyspace }: Replica, part: PartRequest, isRead: boolean
   return timing?.isFixed === true
     ? { ...request, slots: [], fixed: timing, mayWait: true }
     : request;
+}
+
+function isOnOneSlot({ yields, slots }: Waiter): boolean {
+  return !yields && slots !== 'all' && slots.length === 1;
 }
 
 function isOfProtocol({ name }: DataCommand | LocalCommand): boolean {
