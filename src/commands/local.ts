@@ -206,6 +206,8 @@ export interface ClientFacts {
   readonly outputBuffer: number;
   /** Completed ones, those of its scripts included. */
   readonly totalCommands: number;
+  /** What its commands wait for, unless that is only the keys of a blocking command. */
+  readonly waiting?: string | undefined;
   /** Bytes received from it, and sent to it. */
   readonly netInput: number;
   readonly netOutput: number;

@@ -120,7 +120,7 @@ function describe(client: ClientFacts): string {
 }
 
 function describeWithTotals(client: ClientFacts): string {
-  const { netInput, netOutput, totalCommands } = client;
+  const { netInput, netOutput, totalCommands, waiting } = client;
   const totals = `tot-net-in=${netInput} tot-net-out=${netOutput} tot-cmds=${totalCommands}`;
-  return `${describe(client)} ${totals}\n`;
+  return `${describe(client)} ${totals}${waiting === undefined ? '' : ` waiting=${waiting}`}\n`;
 }

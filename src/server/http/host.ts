@@ -3,6 +3,7 @@ import type { Timings } from '../../replica/replica-setup.ts';
 import type { Socket, SocketEvents } from '../../world/world.ts';
 import type { Access } from '../access/access.ts';
 import type { NodeFacts } from '../dispatch/facts.ts';
+import type { WaitingList } from '../dispatch/waiting.ts';
 import type { Groups } from '../groups/groups.ts';
 import type { Admin } from '../local/admin.ts';
 import type { Saving } from '../local/saving.ts';
@@ -17,6 +18,7 @@ import type { Status } from '../status/status.ts';
  */
 export interface HttpHost extends Shared {
   readonly copies: { readonly refusal: object | null };
+  readonly waiting: WaitingList;
   readonly status: Status;
   readonly access: Access;
   readonly admin: Admin;

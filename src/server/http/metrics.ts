@@ -24,6 +24,7 @@ export function metricFamilies(
     ...healthMetrics(health),
     removedGroups(server),
     ...node(status),
+    waitingClients(server),
     ...consensus(status),
     ...storage(status),
     ...repairs(status),
@@ -37,6 +38,11 @@ export function metricFamilies(
 
 const seconds = (milliseconds: number | null): number | null =>
   milliseconds === null ? null : milliseconds / 1000;
+
+function waitingClients({ waiting }: HttpHost): MetricFamily {
+  const counts = waiting.reasons.map((reason) => [{ reason }, waiting.count(reason)] as const);
+  return gauge('balsa_waiting_clients', 'Clients whose next command waits, by its reason.', counts);
+}
 
 function node({ server, raft, memory, clients, proxy, notReady }: NodeStatus): MetricFamily[] {
   const { version, address, certificates } = server;

@@ -1,6 +1,7 @@
 import type { ClientFacts } from '../../commands/local.ts';
 import type { World } from '../../world/world.ts';
 import type { Connection } from './connection.ts';
+import { REPLY_OF_READ, REPLY_OF_WRITE } from './reply-state.ts';
 
 /**
  * Files this process opens besides its clients: up to a thousand for the snapshot, then the log and
@@ -266,6 +267,7 @@ export class Clients {
         queryBuffer: connection.queryBufferBytes,
         outputBuffer: socket.buffered + session.replies.out.length,
         totalCommands: connection.completedCommands,
+        waiting: waitOf(connection),
         netInput: connection.netInput,
         netOutput: connection.netOutput,
         redirect: session.tracking?.options.redirect ?? -1,
@@ -282,6 +284,18 @@ export class Clients {
 /** A logged-in client that is being served is no guest, whatever its place. */
 function isGuest({ session, isStranger }: Connection): boolean {
   return (session.isSurplus && session.pending === 0) || isStranger;
+}
+
+/** Names the reason in the waiting list, or else where the client's oldest unanswered command is. */
+function waitOf({
+  session: { waiter, replies, blockedOn, proxied },
+}: Connection): string | undefined {
+  const reason = waiter?.state === 'held' ? waiter.wait.reason : undefined;
+  const { first } = replies;
+  if ((reason !== undefined && reason !== 'earlier-commands') || first === blockedOn) return reason;
+  if (first?.state === REPLY_OF_WRITE) return 'commit';
+  if (first?.state === REPLY_OF_READ) return 'read-barrier';
+  return proxied?.isIdle === false ? 'proxy' : reason;
 }
 
 function typeOf({ role, session }: Connection): ClientFacts['type'] {

@@ -100,3 +100,16 @@ t.test(
     t.equal(statistics.commands - before, 20);
   },
 );
+
+t.test('CLIENT LIST says what clients wait for', async (t) => {
+  const { leader, connect, writer, reader, pass } = paused(7);
+  const reasons = () =>
+    reader
+      .call('CLIENT', 'LIST')
+      .match(/waiting=.*/g)
+      ?.sort();
+  t.equal(reasons(), undefined);
+  for (const client of [writer, connect(leader)]) client.send('INCR', 'n');
+  pass(100);
+  t.same(reasons(), ['waiting=pause', 'waiting=proxy']);
+});

@@ -38,6 +38,7 @@ t.test('writers that wait for room in the log are counted', async (t) => {
   pass(cluster, 300);
   flood.stop();
   t.equal(atLeader.metrics['balsa_slowed_clients'], 1);
+  t.equal(atLeader.metrics['balsa_waiting_clients{reason=backpressure}'], 1);
   t.ok(Number(atLeader.metrics['balsa_log_full_seconds_total']) > 0);
   t.match(atLeader.cluster.problems, [{ level: 'warning', text: /slows writes down/ }]);
 });
