@@ -33,7 +33,10 @@ export const REPLACED = [
   ['server/groups/proxy/recovery NOT_SENT', 'server/errors'],
   ['server/groups/proxy/recovery UNKNOWN', 'server/errors NO_REPLY_FROM_GROUP'],
   ['server/groups/calls/own-commands OwnCommands', 'server/node/own-commands'],
-  ['server/groups/keyspace/borrowed-session BorrowedSession', 'server/session/own-session OwnSession'],
+  [
+    'server/groups/keyspace/borrowed-session BorrowedSession',
+    'server/session/own-session OwnSession',
+  ],
   ['server/dispatch/returns ownCommand', 'server/session/internal'],
   ['server/session/client-state ClientState', 'server/session/session Session'],
   ['server/session/flow-state FlowState', 'server/session/session Session'],

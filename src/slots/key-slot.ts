@@ -63,7 +63,7 @@ export function hashedPart(key: string): string {
   return close > open + 1 ? key.slice(open + 1, close) : key;
 }
 
-function indexOf(buffer: Uint8Array, byte: number, start: number, end: number): number {
+export function indexOf(buffer: Uint8Array, byte: number, start: number, end: number): number {
   for (let i = start; i < end; i++) if (buffer[i] === byte) return i;
   return -1;
 }

@@ -1,5 +1,5 @@
 /** Placement rules give all keys of a database, or with a prefix, one slot: see SPEC.md. */
-import { hashedPart, keySlot, NO_SLOT, slotOfKey } from './key-slot.ts';
+import { hashedPart, indexOf, keySlot, NO_SLOT, slotOfKey } from './key-slot.ts';
 
 /** Of an operator. */
 export const MAX_RULES = 64;
@@ -60,6 +60,7 @@ export function needsFourthLevel(placement: Placement = NO_PLACEMENT): boolean {
 }
 
 const OPEN_BRACE = 0x7b;
+const CLOSE_BRACE = 0x7d;
 const NONE: readonly PrefixRule[] = [];
 
 /** Rules, prepared for finding the slot of a key. */
@@ -117,15 +118,25 @@ export class RuleTable {
   slotAt(db: number, bytes: Uint8Array, start: number, end: number): number {
     const whole = this.slotOfDatabase(db);
     if (whole !== NO_SLOT) return whole;
-    if (this.#automaticSlots.size > 0 && hasBrace(bytes, start, end))
-      return this.slotOf(db, Buffer.from(bytes.subarray(start, end)).latin1Slice());
-    for (const { prefix, slot } of this.#byFirstByte[bytes[start] ?? 0] ?? NONE) {
+    let rule = this.#ruleAt(bytes, start, end);
+    if (this.#automaticSlots.size > 0 && (rule === undefined || rule.isAutomatic === true)) {
+      const open = indexOf(bytes, OPEN_BRACE, start, end);
+      const close = open === -1 ? -1 : indexOf(bytes, CLOSE_BRACE, open + 1, end);
+      if (close > open + 1) rule = this.#ruleAt(bytes, open + 1, close);
+      if (rule?.isAutomatic !== true) rule = undefined;
+    }
+    return rule?.slot ?? keySlot(bytes, start, end);
+  }
+
+  #ruleAt(bytes: Uint8Array, start: number, end: number): PrefixRule | undefined {
+    for (const rule of this.#byFirstByte[bytes[start] ?? 0] ?? NONE) {
+      const { prefix } = rule;
       if (prefix.length > end - start) continue;
       let same = 1;
       while (same < prefix.length && bytes[start + same] === prefix.charCodeAt(same)) same++;
-      if (same === prefix.length) return slot;
+      if (same === prefix.length) return rule;
     }
-    return keySlot(bytes, start, end);
+    return undefined;
   }
 
   /** Whether a rule's prefix begins with `start`. */
@@ -133,9 +144,4 @@ export class RuleTable {
     const rules = this.#byFirstByte[start.charCodeAt(0)] ?? NONE;
     return rules.some(({ prefix }) => prefix.startsWith(start));
   }
-}
-
-function hasBrace(bytes: Uint8Array, start: number, end: number): boolean {
-  for (let i = start; i < end; i++) if (bytes[i] === OPEN_BRACE) return true;
-  return false;
 }

@@ -11,7 +11,7 @@ import {
 } from '../../src/server/groups/placement/suggestions.ts';
 import { rulesConflict } from '../../src/slots/directory.ts';
 import { NO_SLOT, SEVERAL_SLOTS, slotOfKey } from '../../src/slots/key-slot.ts';
-import { MAX_RULES } from '../../src/slots/placement.ts';
+import { MAX_RULES, RuleTable } from '../../src/slots/placement.ts';
 import { ALL_SLOTS } from '../../src/slots/ranges.ts';
 import { changedRules, nextPlacement, WATCHED_EPOCHS } from '../../src/slots/rule-changes.ts';
 import { SlotView } from '../../src/slots/slot-view.ts';
@@ -111,4 +111,27 @@ t.test('suggestions are sampled and bounded, and keep what is frequent', async (
     { prefix: 'bull:', samples: SAMPLES_PER_TICK },
     { db: 4, samples: 100 },
   ]);
+});
+
+t.test('an automatic rule goes by the hash tag, and a manual one by the name', async (t) => {
+  const table = new RuleTable([
+    { prefix: 'q:', slot: 1, isAutomatic: true },
+    { prefix: 'm:', slot: 2 },
+  ]);
+  const slots = {
+    'q:a': 1,
+    'q:{}': 1,
+    'q:{': 1,
+    'x{q:a}': 1,
+    'q:{a}': 15495,
+    'm:{q:}': 2,
+    '{m:}': slotOfKey('m:'),
+    '{q}:': slotOfKey('q'),
+  };
+  for (const [key, slot] of Object.entries(slots))
+    t.same(
+      [table.slotOf(0, key), table.slotAt(0, Buffer.from(key), 0, key.length)],
+      [slot, slot],
+      key,
+    );
 });

@@ -1,8 +1,10 @@
 /** What entries do to the placement rules, from feature level 3 on: see `slots/SPEC.md`. */
 import { FOURTH_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { Reslotted } from '../../keyspace/tables/slot-keys.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { dropArrival, sweepable } from '../../slots/hand-over.ts';
+import { SLOTS } from '../../slots/key-slot.ts';
 import {
   hasSameAutomaticRules,
   hasSameManualRules,
@@ -11,14 +13,7 @@ import {
   type Placement,
   RuleTable,
 } from '../../slots/placement.ts';
-import {
-  ALL_SLOTS,
-  formatRanges,
-  rangeAt,
-  type SlotRange,
-  slotsOf,
-  without,
-} from '../../slots/ranges.ts';
+import { ALL_SLOTS, formatRanges, rangeAt, type SlotRange, without } from '../../slots/ranges.ts';
 import { nameText, nextPlacement, STRANDED } from '../../slots/rule-changes.ts';
 import { heldBy, type SlotState } from '../../slots/state.ts';
 import { wholeState } from '../../slots/unsharding.ts';
@@ -63,13 +58,6 @@ export function rulesRefusal(
   return entryExclusion(keyspace, 'new-rules');
 }
 
-export interface Reslotted {
-  readonly db: number;
-  readonly key: string;
-  readonly from: number;
-  readonly to: number;
-}
-
 /** The keys of these slots that get another, in an order that differs between nodes. */
 function* reslotted(
   keyspace: Keyspace,
@@ -77,14 +65,10 @@ function* reslotted(
   next: Placement | undefined,
 ): Generator<Reslotted> {
   const rules = new RuleTable(next?.rules ?? []);
-  for (const { index: db, slotKeys } of keyspace.databases().filter(({ size }) => size > 0)) {
-    for (const from of slotsOf(slots)) {
-      for (const key of slotKeys.names(from, Number.POSITIVE_INFINITY)) {
-        const to = rules.slotOf(db, key);
-        if (to !== from) yield { db, key, from, to };
-      }
-    }
-  }
+  const isMarked = new Uint8Array(SLOTS);
+  for (const { first, last } of slots) isMarked.fill(1, first, last + 1);
+  for (const { index: db, slotKeys } of keyspace.databases().filter(({ size }) => size > 0))
+    yield* slotKeys.reslotted(isMarked, rules, db);
 }
 
 function byName(a: Reslotted, b: Reslotted): number {

@@ -1,6 +1,7 @@
 import { putText, type Span } from '../../base/bytes.ts';
 import { textAt } from '../../base/text-at.ts';
 import { keySlot, slotOfKey } from '../../slots/key-slot.ts';
+import type { RuleTable } from '../../slots/placement.ts';
 import type { ByteWriter } from '../snapshot/byte-writer.ts';
 import { LARGE_STRING_BYTES } from '../string/value.ts';
 import type { Value } from '../value.ts';
@@ -82,12 +83,16 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
   }
 
   /** The hash slot of the key, without making a string. */
-  slot(id: number): number {
+  slot(id: number, rules: RuleTable | null = null, db = 0): number {
     const slab = this.#slab(id);
     const at = this.word(id, CELL);
     const length = nameLength(slab, at);
-    if (length === IN_COLUMN) return slotOfKey(super.key(id));
-    return keySlot(slab.bytes, at + HEAD_BYTES, at + HEAD_BYTES + length);
+    if (length === IN_COLUMN) return rules?.slotOf(db, super.key(id)) ?? slotOfKey(super.key(id));
+    const start = at + HEAD_BYTES;
+    return (
+      rules?.slotAt(db, slab.bytes, start, start + length) ??
+      keySlot(slab.bytes, start, start + length)
+    );
   }
 
   override hasHashedKey(id: number, key: string): boolean {

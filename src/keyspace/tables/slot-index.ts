@@ -22,8 +22,7 @@ export class SlotIndex {
     const capacity = Math.max(FIRST_CAPACITY, entries.count);
     this.#slots = new Uint16Array(capacity);
     this.#links = new Int32Array(2 * capacity);
-    for (let id = 0; id < entries.count; id++)
-      this.add(id, rules === null ? entries.slot(id) : rules.slotOf(db, entries.key(id)));
+    for (let id = 0; id < entries.count; id++) this.add(id, entries.slot(id, rules, db));
   }
 
   count(slot: number): number {

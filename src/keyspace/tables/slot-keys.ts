@@ -1,7 +1,15 @@
+import type { RuleTable } from '../../slots/placement.ts';
 import { WEIGHT_UNIT } from '../candidates.ts';
 import { WEIGHT } from './entries.ts';
 import type { KeyEntries } from './key-entries.ts';
 import type { SlotIndex } from './slot-index.ts';
+
+export interface Reslotted {
+  readonly db: number;
+  readonly key: string;
+  readonly from: number;
+  readonly to: number;
+}
 
 /** The keys of a database by hash slot, hidden and expired ones included. Valid until it is flushed. */
 export class SlotKeys {
@@ -34,6 +42,18 @@ export class SlotKeys {
       names.push(this.#entries.key(id));
     }
     return names;
+  }
+
+  /**
+   * The keys of the marked slots to which these rules give another, in an order that differs between
+   * nodes.
+   */
+  *reslotted(isMarked: Uint8Array, rules: RuleTable, db: number): Generator<Reslotted> {
+    for (let id = 0; id < this.#entries.count; id++) {
+      const from = this.#index.slotOf(id);
+      const to = isMarked[from] === 1 ? this.#entries.slot(id, rules, db) : from;
+      if (to !== from) yield { db, key: this.#entries.key(id), from, to };
+    }
   }
 
   /** Begins a walk over a slot. A database has one at a time. */

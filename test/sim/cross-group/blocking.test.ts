@@ -120,3 +120,16 @@ t.test('a wait goes on through a snapshot, an election and a move', async (t) =>
   producer.call('ZADD', 'c', 1, 'job');
   t.same(worker.next(), ['c', 'job', '1']);
 });
+
+t.test('a node whose log lags asks where a slot has gone', async (t) => {
+  const { s, connect, follower } = threeGroups(1, [3, 1, 1]);
+  const worker = connect();
+  worker.call('RPUSH', 'c', 'job');
+  const { network } = s.simulation;
+  const latency = { ...network.options.latency, minimum: 800 };
+  network.setLatency(s.leader(0).machine.name, follower().machine.name, latency);
+  t.equal(s.move(1, 2, 7365), 'OK');
+  const start = s.simulation.now;
+  t.same(worker.call('BRPOP', 'a', 'c', 2), ['c', 'job']);
+  t.ok(s.simulation.now - start < 200, `after ${s.simulation.now - start} ms`);
+});

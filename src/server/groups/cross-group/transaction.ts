@@ -200,16 +200,18 @@ export class Transaction {
 
   /**
    * Locks all slots, and runs `check` in each group that has any. From their replies, `commands` makes the
-   * internal write that each group commits.
+   * internal write that each group commits. The locks get at least so many election timeouts.
    */
   *exchange(
     check: Operation,
+    elections: number,
     commands: (replies: ReadonlyMap<string, Reply>) => Map<string, Word[]> | Result,
   ): Steps<Result> {
     const plan = this.plan({ operations: [{ ...check, isForAll: true, isCheck: true }] });
     const { home, unserved } = plan;
     if (unserved !== null) return { kind: 'later', error: unserved };
     this.isOrdered = true;
+    this.#lockTimeout = Math.min(Math.max(this.#lockTimeout, elections), MAX_LOCK_TIMEOUT);
     const attempt = this.#attempt({ home, hasWrites: true });
     const timeout = this.#lockTimeout * this.#cluster.electionTimeout;
     const parts = new Map<string, GroupPart>();

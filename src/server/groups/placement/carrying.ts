@@ -21,6 +21,8 @@ import { OWN_READ, operation, type Steps, type Word } from '../cross-group/work.
 
 /** Each stops all groups for a moment. The next has twice the time for its locks. */
 const MAX_ATTEMPTS = 4;
+/** For so many keys in the cluster, any of which may have to move, the locks get another election timeout. */
+const KEYS_PER_TIMEOUT = 5000;
 
 export interface CrossGroup extends Cluster {
   readonly caller: Pick<Caller, 'run'>;
@@ -59,6 +61,8 @@ export function* carry(
   const offsets = Object.fromEntries(
     groups.map((group) => [group, cluster.contacts.offset(group, groups[0] ?? '') ?? 0]),
   );
+  const elections =
+    1 + Math.floor(surveyed.reduce((sum, { keys }) => sum + keys, 0) / KEYS_PER_TIMEOUT);
   const transaction = new Transaction(cluster, 0);
   for (let attempt = 1; ; attempt++) {
     if (!holdersOf(cluster.view).every((group) => groups.includes(group))) return RULES_CHANGED;
@@ -69,7 +73,9 @@ export function* carry(
       maxBytes,
     };
     const check = operation(cluster.table, 0, [carryRules.name, JSON.stringify(request)]);
-    const result = yield* transaction.exchange(check, (found) => deliveries(placement, found));
+    const result = yield* transaction.exchange(check, elections, (found) =>
+      deliveries(placement, found),
+    );
     if (result.kind === 'again' && attempt < MAX_ATTEMPTS) continue;
     if ('error' in result) return result.error;
     return ('replies' in result && result.replies.find(isError)) || OK;
