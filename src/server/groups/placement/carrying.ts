@@ -23,6 +23,8 @@ import { OWN_READ, operation, type Steps, type Word } from '../cross-group/work.
 const MAX_ATTEMPTS = 4;
 /** For so many keys in the cluster, any of which may have to move, the locks get another election timeout. */
 const KEYS_PER_TIMEOUT = 5000;
+/** If this node dies meanwhile, all groups wait that long. */
+const MAX_FIRST_TIMEOUTS = 4;
 
 export interface CrossGroup extends Cluster {
   readonly caller: Pick<Caller, 'run'>;
@@ -61,8 +63,8 @@ export function* carry(
   const offsets = Object.fromEntries(
     groups.map((group) => [group, cluster.contacts.offset(group, groups[0] ?? '') ?? 0]),
   );
-  const elections =
-    1 + Math.floor(surveyed.reduce((sum, { keys }) => sum + keys, 0) / KEYS_PER_TIMEOUT);
+  const keys = surveyed.reduce((sum, group) => sum + group.keys, 0);
+  const elections = Math.min(1 + Math.floor(keys / KEYS_PER_TIMEOUT), MAX_FIRST_TIMEOUTS);
   const transaction = new Transaction(cluster, 0);
   for (let attempt = 1; ; attempt++) {
     if (!holdersOf(cluster.view).every((group) => groups.includes(group))) return RULES_CHANGED;
