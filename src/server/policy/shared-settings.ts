@@ -144,6 +144,8 @@ export class SharedSettings {
     this.#host.own.run([setPolicy.name, name, this.#recordOf(setting)], (reply) => {
       this.#isRecording = false;
       if (isError(reply)) this.#isUrgent = false;
+      // The entry may have been applied before its reply came, and then no other turn is due.
+      replica.turns.request();
     });
   }
 

@@ -67,6 +67,20 @@ for (const geography of [ZONES, REGIONS]) {
     );
   });
 
+  t.test(`${name}: commands that wait for their follower to catch up`, async (t) => {
+    const cluster = new DistantCluster(geography, ['--raft.standalone-port', '6379']);
+    const client = cluster.connect(B);
+    const infoAfterWrite = () => {
+      cluster.ask(client, ['INCR', 'n']);
+      return cluster.time(client, 'INFO', 'keyspace');
+    };
+    takes(t, 'the first INFO asks for commits', [infoAfterWrite()], ab);
+    takes(t, 'later ones', thrice(infoAfterWrite), 0);
+    // It takes two entries, the value and this node's record of it, and two exchanges with all nodes.
+    const configure = (value) => cluster.time(client, 'CONFIG', 'SET', 'maxmemory-samples', value);
+    takes(t, 'CONFIG SET', ['6', '7', '8'].map(configure), Math.max(4 * ab, ab + 2 * ac));
+  });
+
   for (const [voters, how] of [
     [3, 'yes'],
     [3, 'lease'],

@@ -117,6 +117,8 @@ export class ReplicaLink implements Upgraded {
   #opened(index: number | ErrorReply): void {
     if (isError(index)) this.refuse(notNow(`the log cannot be reached: ${index.text}`));
     else this.#decidesAt = index;
+    // A follower may have applied the entry before its reply came.
+    this.#setup.replica.turns.request();
   }
 
   /** Entries may have been applied. */
