@@ -48,9 +48,11 @@ function checked(name: string, what: string, bytes: number, limit: number): stri
   return `${what} ${megabytes(bytes)} (${bytes > limit ? 'ABOVE' : 'at most'} ${megabytes(limit)})`;
 }
 
-function peaksOf(name: string, { log, directory }: DiskPeaks): string {
-  const whole = checked(name, 'directory', directory, DIRECTORY_LIMIT);
-  return name === 'redis' ? whole : `${checked(name, 'log', log, 2 * LOG_LIMIT)}, ${whole}`;
+function peaksOf(name: string, { log, directory }: DiskPeaks, retained = 0): string {
+  const whole = checked(name, 'directory', directory, DIRECTORY_LIMIT + retained);
+  return name === 'redis'
+    ? whole
+    : `${checked(name, 'log', log, 2 * LOG_LIMIT + retained)}, ${whole}`;
 }
 
 async function start(name: string): Promise<Measured> {
@@ -131,7 +133,7 @@ async function join(): Promise<string> {
   await cluster.stop();
   if (!votes) process.exitCode = 1;
   const written = `${megabytes(sent * load.valueBytes)} written, longest wait ${Math.round(longest)} ms`;
-  return `${peaksOf('balsa', peaks)}, ${votes ? 'votes' : 'NO VOTE'} after ${seconds} s, ${written}`;
+  return `${peaksOf('balsa', peaks, 2 * DATA)}, ${votes ? 'votes' : 'NO VOTE'} after ${seconds} s, ${written}`;
 }
 
 async function deleteAll(port: number, command: string, keys: number): Promise<void> {

@@ -6,6 +6,15 @@
 /** Released modules of dist/src whose exports have moved, and where to. */
 export const MOVED = [
   ['library/options', './command-line.js'],
+  ['replica/log-space', './space/log-space.js'],
+  ['replica/log-space', './space/verdict.js'],
+  ...['awaited-snapshot', 'laggards', 'log-bound', 'pacing', 'waiting-appends'].map((name) => [
+    `replica/snapshot/bound/${name}`,
+    `../../space/${name}.js`,
+  ]),
+  ['server/dispatch/last-room', '../../replica/space/deletions.js'],
+  ['server/replication/files/file-room', '../../../replica/space/sync-space.js'],
+  ['server/replication/follow/sync-space', '../../../replica/space/sync-space.js'],
   ['server/groups/calls/fan-out', '../../../client/fan-out.js'],
   ['server/groups/cross-group/transaction', './read-round.js'],
   ['server/groups/cross-group/transaction', './result.js'],
@@ -41,6 +50,10 @@ export const REPLACED = [
   ['server/session/client-state ClientState', 'server/session/session Session'],
   ['server/session/flow-state FlowState', 'server/session/session Session'],
   ['server/dispatch/route HOLD_FOR_SESSION', 'server/session/wait EARLIER_COMMANDS'],
+  ['replica/snapshot/bound/log-bound UNAPPLIED', 'replica/space/verdict'],
+  ['replica/snapshot/bound/waiting-writers WaitingWriters', 'replica/space/pacing WaitingShare'],
+  ['replica/space/shortage Shortage', 'replica/space/log-space LogSpace'],
+  ['server/replication/files/file-room FileRoom', 'replica/space/disk-reserve DiskReserve'],
 ];
 
 /** Exports that the sources no longer have, as module, name, type and value. */

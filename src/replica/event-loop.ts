@@ -159,7 +159,7 @@ export class EventLoop {
     const { bytes } = store;
     const limit = Math.min(snapshots.bound.limit, settings.raftLogMaxFileSize || Infinity);
     const quick = Math.min(QUICK_GROWTH_BYTES, limit * QUICK_GROWTH_SHARE);
-    const isCalm = bytes < limit && Math.abs(bytes - this.#choresBytes) < quick;
+    const isCalm = snapshots.bound.bytes < limit && Math.abs(bytes - this.#choresBytes) < quick;
     if (!turns.takeChores(now, isCalm) && now < this.#choresDeadline()) return false;
     this.#choresAt = now;
     this.#choresBytes = bytes;

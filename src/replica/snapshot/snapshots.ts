@@ -1,20 +1,12 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
-import {
-  asNodeId,
-  type LogIndex,
-  maxIndex,
-  minIndex,
-  NO_NODE,
-  type NodeId,
-  type Term,
-} from '../../base/ids.ts';
+import { asNodeId, NO_NODE, type NodeId, type Term } from '../../base/ids.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { witnessesOf } from '../../raft/configuration.ts';
 import type { SnapshotPoint } from '../../raft/snapshot.ts';
 import type { Timer } from '../../world/world.ts';
 import { AwaitedSnapshot } from '../space/awaited-snapshot.ts';
 import { DiskReserve, type ReserveSettings } from '../space/disk-reserve.ts';
-import { Laggards } from '../space/laggards.ts';
+import { logPositions } from '../space/laggards.ts';
 import { LogBound } from '../space/log-bound.ts';
 import { WaitingAppends } from '../space/waiting-appends.ts';
 import { Checkpoints } from './checkpoint/checkpoints.ts';
@@ -30,7 +22,7 @@ import { type OfferVerdict, SnapshotReceiver } from './transfer/receiver.ts';
 import type { SenderSettings } from './transfer/sender-setup.ts';
 import { type SendersSetup, SnapshotSenders } from './transfer/senders.ts';
 
-type OwnParts = 'settings' | 'lowestSent' | 'bound' | 'reserve' | 'isReceiving' | 'shrunk';
+type OwnParts = 'settings' | 'bound' | 'reserve' | 'isReceiving' | 'shrunk';
 
 export interface SnapshotsSetup extends Omit<CheckpointSetup, OwnParts> {
   readonly table: CommandTable;
@@ -59,9 +51,6 @@ export interface SnapshotsSetup extends Omit<CheckpointSetup, OwnParts> {
  */
 const WAIT_MS = 20;
 
-/** Milliseconds to keep the log for a node that got a snapshot and then fell silent. */
-const CATCH_UP_MS = 60_000;
-
 /** Size of a snapshot, as a share of its own, that a witness accepts without having asked. */
 const MUCH_SMALLER = 0.6;
 
@@ -83,8 +72,6 @@ export class Snapshots {
   readonly appends: WaitingAppends;
   readonly #setup: SnapshotsSetup;
   #loader: SnapshotLoader | null = null;
-  /** Nodes that got a snapshot, with its index; they need the log after it. */
-  readonly #catchingUp: Map<NodeId, LogIndex> = new Map();
   #isLoading = false;
   #isInstalling = false;
   /** What is being installed only lets a witness compact its log. */
@@ -110,10 +97,6 @@ export class Snapshots {
       source: () => sourceOf(disk),
       term: () => raft.term,
       ended: (id, index) => {
-        if (index > 0) {
-          this.#catchingUp.set(id, index);
-          laggards.installed(id, index, disk.stored?.meta.facts.totals.bytes ?? 0);
-        }
         raft.snapshotSent(id, index);
         touch();
       },
@@ -128,7 +111,6 @@ export class Snapshots {
         failed: () => this.checkpoints.storeFailed(),
       },
     });
-    const laggards: Laggards = new Laggards(raft, this.senders);
     const demand = {
       isCompacting: () => this.checkpoints.isCompacting,
       progress: () => this.checkpoints.progress ?? this.receiver.progress,
@@ -139,7 +121,7 @@ export class Snapshots {
       ...setup,
       ...demand,
       reserve: this.reserve,
-      laggards,
+      positions: (skipped) => logPositions(raft, this.senders, skipped),
       delay: () => this.checkpoints.delay,
       cutting: () => this.checkpoints.cutting,
       isFailing: () => this.checkpoints.isFailing || this.awaited.isOverdue,
@@ -149,7 +131,6 @@ export class Snapshots {
       ...setup,
       bound: this.bound,
       reserve: this.reserve,
-      lowestSent: () => this.#lowestNeeded(),
       isReceiving: () => this.receiver.progress !== null,
       shrunk: () => this.#offerToWitnesses(),
     });
@@ -177,23 +158,6 @@ export class Snapshots {
     const { raft } = this.#setup;
     if (raft.role !== 'leader') return;
     for (const member of witnessesOf(raft.configuration)) this.senders.send(member);
-  }
-
-  /**
-   * The log must keep everything after this entry: for snapshots being sent, and for nodes that got
-   * one and are not up to date yet.
-   */
-  #lowestNeeded(): LogIndex | null {
-    const { raft } = this.#setup;
-    let lowest = this.senders.lowestIndex();
-    const others = new Map([...raft.progress()].map((progress) => [progress.id, progress]));
-    for (const [id, snapshot] of this.#catchingUp) {
-      const node = others.get(id);
-      const isOver = node === undefined || node.match >= raft.commit;
-      if (isOver || raft.now - node.lastContact > CATCH_UP_MS) this.#catchingUp.delete(id);
-      else lowest = minIndex(lowest ?? raft.last, maxIndex(snapshot, node.match));
-    }
-    return lowest;
   }
 
   /** The keys are not loaded yet: nothing can be applied or read. */

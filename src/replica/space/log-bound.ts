@@ -1,9 +1,9 @@
+import { assert } from '../../base/assert.ts';
 import type { LogIndex, NodeId } from '../../base/ids.ts';
 import type { Raft } from '../../raft/raft.ts';
 import type { LogStore } from '../log-store.ts';
 import type { SnapshotDisk } from '../snapshot/store/disk.ts';
 import type { DiskReserve } from './disk-reserve.ts';
-import type { Laggard, Laggards } from './laggards.ts';
 import { Pacing, type SnapshotProgress, WaitingShare } from './pacing.ts';
 
 export interface BoundSettings {
@@ -26,14 +26,17 @@ export const EARLY_START = 0.7;
 const PRESSED = 1.2;
 /** Above this, the log takes no more. */
 const FULL = 1.3;
-/** Room that writers get on top, bit by bit, as a node receives its snapshot and then the log. */
-const FOR_TRANSFER = 0.15;
-const FOR_CATCH_UP = 0.2;
+/** Entries that may be retained for members that lag. A log in a single file needs the room for its copy. */
+const RETAINED = 1 / 2;
+const RETAINED_IN_ONE_FILE = 1 / 8;
 /** The log and its copy during a cut: with entries that nobody is waiting for, and at most. */
 const ROOMY_WITH_COPY = 1.7;
 const FULL_WITH_COPY = 1.85;
 /** Not worth a snapshot or a cut. Also the most that one append carries. */
 export const LITTLE: number = 1 / 16;
+
+/** A member is better served by the log than by a snapshot until it lacks this many times that snapshot. */
+const WORTH_A_SNAPSHOT = 2;
 
 const SLOWED_DOWN: string =
   'Writes are slowed down: the Raft log is full, and snapshots cannot keep up. To trade disk space for ' +
@@ -53,7 +56,8 @@ interface LogBoundSetup {
   readonly store: LogStore;
   readonly disk: SnapshotDisk;
   readonly settings: BoundSettings;
-  readonly laggards: Laggards;
+  /** For each member that is not `skipped`, the entry after which it needs this node's log. */
+  readonly positions: (skipped: readonly NodeId[]) => number[];
   readonly reserve: DiskReserve;
   /** What the next snapshot of this node has to write. */
   readonly unsaved: () => number;
@@ -73,7 +77,8 @@ interface LogBoundSetup {
 /**
  * Keeps the log and its copy within twice the limit. A leader with a full log makes writers wait, and
  * a follower lets appends wait. Neither waits unless a snapshot or a cut can make room without further
- * entries, and the leader's own small entries always pass.
+ * entries, and the leader's own small entries always pass. Entries that are retained for members that lag
+ * have room of their own, so no writer waits for such a member.
  */
 export class LogBound {
   readonly #setup: LogBoundSetup;
@@ -86,8 +91,8 @@ export class LogBound {
   limit: number = Number.POSITIVE_INFINITY;
   /** Size of the log above which it takes no more. */
   #allowed: number = Number.POSITIVE_INFINITY;
-  /** The node that is furthest behind, of those for which the log is kept. */
-  laggard: Laggard | null = null;
+  /** The entries up to `through` would be gone if no member lagged. `bytes` of them do not count. */
+  readonly #retained = { through: 0, bytes: 0, maxBytes: 0, isNeeded: false };
   /** The log was nearly full when a snapshot or a cut failed, and none has succeeded since. */
   hasGivenUp = false;
   /** Members short of storage that the leader commits without. They take no entries. */
@@ -111,44 +116,45 @@ export class LogBound {
     return Math.min(this.#setup.settings.raftLogMaxFileSize, this.diskLimit);
   }
 
+  /** The size that the log would have if no member lagged. */
+  get bytes(): number {
+    return this.#setup.store.bytes - this.#retained.bytes;
+  }
+
   /** Called periodically, and when a cut begins. */
   poll(): void {
-    const { store, disk, settings, laggards, isWitness, cutting, isFailing } = this.#setup;
+    const { store, disk, settings, reserve, isWitness, cutting, isFailing } = this.#setup;
     const { log } = store;
-    const meta = disk.stored?.meta;
+    const saved = disk.stored?.meta.facts.totals.bytes ?? 0;
     // A witness gets each snapshot whole, which is worth it only for as many bytes of log.
-    const least = isWitness ? (meta?.facts.totals.bytes ?? 0) : 0;
+    const least = isWitness ? saved : 0;
     const { diskLimit } = this;
     const usual = Math.min(Math.max(logLimit(settings), least), diskLimit);
     this.#isOverdrawn = this.#setup.unsaved() > FULL * diskLimit && !isFailing();
-    this.hasGivenUp &&= isFailing() && store.bytes > usual / 2;
-    const limit = this.hasGivenUp || log.full !== null ? Number.POSITIVE_INFINITY : usual;
-    const slowest = laggards.slowest(meta?.index ?? 0, this.excused);
-    // Every cut keeps half the limit for connected nodes.
-    const laggard = log.bytes > limit / 2 ? slowest : null;
-    let share = FULL;
-    if (laggard?.isBehind === true) {
-      const read = this.#bytesUpTo(laggard.has) / log.bytes;
-      share += FOR_TRANSFER * laggard.received + FOR_CATCH_UP * read;
-    }
-    this.limit = limit;
-    this.laggard = laggard;
-    this.#pace(limit * share);
+    const retained = this.#retained;
+    const spare =
+      log.full === null && diskLimit > usual && !reserve.isLow ? diskLimit - usual / 2 : 0;
+    const share = log.isSegmented ? RETAINED : RETAINED_IN_ONE_FILE;
+    retained.maxBytes = Math.max(share * usual, Math.min(WORTH_A_SNAPSHOT * saved, spare));
+    retained.bytes = Math.min(this.#bytesUpTo(retained.through), retained.maxBytes);
+    this.hasGivenUp &&= isFailing() && this.bytes > usual / 2;
+    this.limit = this.hasGivenUp || log.full !== null ? Number.POSITIVE_INFINITY : usual;
+    this.#pace(this.limit * FULL);
     const base = cutting();
-    if (base === null) return;
+    if (base === null || log.isSegmented) return;
     // Each new entry goes into both files.
-    this.#allowed = Math.min(this.#allowed, (limit * FULL_WITH_COPY + this.#bytesUpTo(base)) / 2);
+    this.#allowed = Math.min(this.#allowed, (this.limit * FULL_WITH_COPY + this.#gain(base)) / 2);
   }
 
   /** Grants the room up to `most` in step with the work that will free it. */
   #pace(most: number): void {
-    const { raft, store, progress, delay } = this.#setup;
+    const { raft, progress, delay } = this.#setup;
     const snapshot = progress();
     const compaction = snapshot === null ? delay() : null;
     const waited = { writes: this.holdsWrites, appends: this.#hasHeldAppend };
     if (this.waiting.poll(raft.now, snapshot !== null, waited)) this.#setup.warn(SLOWED_DOWN);
     this.#hasHeldAppend = false;
-    const { bytes } = store;
+    const { bytes } = this;
     const least = this.#brisk;
     // Half of the room is kept for the snapshot that follows a compaction.
     const half = { bytes, least, most: (least + most) / 2 };
@@ -171,8 +177,7 @@ export class LogBound {
 
   /** Whether this node leads, and must not append what can wait. */
   get holdsWrites(): boolean {
-    const { raft, store } = this.#setup;
-    return (store.bytes > this.#allowed || this.#isOverdrawn) && raft.role === 'leader';
+    return (this.bytes > this.#allowed || this.#isOverdrawn) && this.#setup.raft.role === 'leader';
   }
 
   /**
@@ -180,16 +185,16 @@ export class LogBound {
    * its sender knows to be committed counts as removable: the snapshot may have to come from there.
    */
   holdsAppend(commit: LogIndex, coming: number): boolean {
-    const { raft, store } = this.#setup;
+    const { raft } = this.#setup;
     if (this.#isOverdrawn || this.excused.includes(raft.self)) return true;
-    if (store.log.bytes + coming <= this.#allowed || this.#awaitsCommit) return false;
-    const holds = this.#bytesUpTo(Math.min(commit, raft.commit)) > 2 * LITTLE * this.limit;
+    if (this.bytes + coming <= this.#allowed || this.#awaitsCommit) return false;
+    const holds = this.#gain(Math.min(commit, raft.commit)) > 2 * LITTLE * this.limit;
     this.#hasHeldAppend ||= holds;
     return holds;
   }
 
   get urgency(): Urgency {
-    const { bytes } = this.#setup.store;
+    const { bytes } = this;
     if (this.#isOverdrawn || bytes > Math.min(PRESSED * this.limit, this.#allowed)) return 'all';
     return bytes > this.#brisk || this.#setup.reserve.isLow ? 'some' : 'none';
   }
@@ -197,13 +202,12 @@ export class LogBound {
   /** Whether the log is nearly full, and it is the snapshot's age that prevents a cut. */
   get needsSnapshot(): boolean {
     const index = this.#setup.disk.stored?.meta.index ?? 0;
-    if (this.urgency !== 'all' || this.laggard?.isBehind === true) return false;
-    return this.#isOld(index, this.#setup.applied());
+    return this.urgency === 'all' && this.#isOld(index, this.#setup.applied());
   }
 
   /** Whether a cut through `base` frees enough to be worth it. */
   gains(base: number): boolean {
-    return this.#bytesUpTo(base) > LITTLE * this.limit;
+    return this.#gain(base) > LITTLE * this.limit;
   }
 
   /**
@@ -213,15 +217,43 @@ export class LogBound {
   baseFor(index: number, wanted: number): number | null {
     const { raft, store } = this.#setup;
     const { log } = store;
-    const latest = Math.min(index, this.laggard?.has ?? index);
-    const base = Math.min(wanted, latest);
+    assert(wanted <= index, 'only entries that a snapshot has are dropped');
     // Entries that are not in the file yet will go into both.
-    const bytes = log.bytes + 2 * (store.bytes - log.bytes);
-    if (bytes + log.bytesAfter(base) <= ROOMY_WITH_COPY * this.limit) return base;
-    const copy = log.isSegmented ? 0 : log.bytesAfter(latest);
-    if (bytes + copy <= FULL_WITH_COPY * this.limit || copy <= LITTLE * this.limit) return latest;
-    const shrinks = latest < index || this.#isOld(index, raft.commit) || this.#awaitsCommit;
-    return shrinks ? null : latest;
+    const bytes = this.bytes + store.bytes - log.bytes;
+    if (bytes + log.bytesAfter(wanted) <= ROOMY_WITH_COPY * this.limit) return wanted;
+    const copy = log.isSegmented ? 0 : log.bytesAfter(index);
+    if (bytes + copy <= FULL_WITH_COPY * this.limit || copy <= LITTLE * this.limit) return index;
+    return this.#isOld(index, raft.commit) || this.#awaitsCommit ? null : index;
+  }
+
+  /** Lowers the `base` of a cut for the members whose entries fit. Null: nothing should be cut. */
+  retain(base: number, skipped: readonly NodeId[]): number | null {
+    const { log } = this.#setup.store;
+    const retained = this.#retained;
+    const fits = (index: number): boolean =>
+      index >= log.base.index &&
+      this.#bytesUpTo(base) - this.#bytesUpTo(index) <= retained.maxBytes;
+    const needed = Math.min(base, ...this.#setup.positions(skipped).filter(fits));
+    const canCut =
+      log.isSegmented || log.bytes + log.bytesAfter(needed) <= ROOMY_WITH_COPY * this.limit;
+    retained.isNeeded = needed < base && (canCut || fits(log.base.index));
+    if (!retained.isNeeded) return base;
+    // Following a member with one small cut after another would keep the next snapshot from starting.
+    if (base <= retained.through && !this.gains(base)) return null;
+    retained.through = Math.max(retained.through, base);
+    return canCut ? needed : null;
+  }
+
+  /** Returns true once when many retained entries are no longer needed. */
+  takeRelease(): boolean {
+    const { isNeeded, bytes, through } = this.#retained;
+    if (!isNeeded || bytes <= RETAINED * this.limit) return false;
+    this.#retained.isNeeded = this.#setup.positions([]).some((index) => index < through);
+    return !this.#retained.isNeeded;
+  }
+
+  #gain(base: number): number {
+    return Math.max(0, this.#bytesUpTo(base) - this.#retained.bytes);
   }
 
   /** Whether a snapshot of `newer` would cover much more of the log than that of `index`. */

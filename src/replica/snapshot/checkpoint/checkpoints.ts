@@ -223,11 +223,12 @@ export class Checkpoints {
     this.#setup.world.process.collectGarbage();
   }
 
-  /** Begins a cut if the log is nearly full, and the last snapshot allows one by now. Not while busy. */
+  /** Begins a cut if the log is nearly full or retains much in vain, and a snapshot allows it. Not while busy. */
   makeRoom(): boolean {
     const { bound, disk, touch } = this.#setup;
     const index = disk.stored?.meta.index;
-    if (bound.urgency !== 'all' || index === undefined || !this.#cut.helps(index)) return false;
+    if (index === undefined) return false;
+    if (!(bound.urgency === 'all' && this.#cut.helps(index)) && !bound.takeRelease()) return false;
     // The log must not be cut behind a lost snapshot.
     if (disk.isLost || !disk.isInPlace) return false;
     this.#cut.start(index, 'most', touch);

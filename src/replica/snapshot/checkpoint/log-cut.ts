@@ -8,8 +8,6 @@ import type { CheckpointSetup } from './setup.ts';
 
 /** After an automatic cut, the log's maximum size divided by this stays for nodes that lag. */
 const KEPT_FRACTION = 8;
-/** The same limit for entries that connected nodes still need. */
-const KEPT_FOR_OTHERS = 2;
 /** Bytes by which one slice gains on the end of the log; then other work has its turn. */
 const STEP_BYTES: number = 64 * 1024;
 const PAUSE_MS = 1;
@@ -72,13 +70,17 @@ export class LogCut {
     }
     this.hasFailed = false;
     bound.poll();
-    const base = bound.baseFor(Math.min(index, log.durableIndex), this.#base(index, how));
+    const last = Math.min(index, log.durableIndex);
+    const wanted = how === 'most' ? this.#keep(last, bound.maxFileSize / KEPT_FRACTION) : last;
+    const latest = bound.baseFor(last, wanted);
+    const base = latest === null ? null : bound.retain(latest, how === 'all' ? bound.excused : []);
     if (
       base === null ||
       base < log.firstIndex ||
       this.#compaction !== null ||
       log.failure !== null
     ) {
+      bound.poll();
       done(log.failure?.message ?? null);
       return;
     }
@@ -116,23 +118,6 @@ export class LogCut {
     this.#setup.bound.failed();
     this.#setup.warn(failure);
     this.#done(failure);
-  }
-
-  #base(index: LogIndex, how: 'all' | 'most'): LogIndex {
-    const { store, raft, bound, lowestSent } = this.#setup;
-    const { log } = store;
-    let base: number = Math.min(index, log.durableIndex);
-    if (how === 'most') base = this.#keep(base, bound.maxFileSize / KEPT_FRACTION);
-    let needed = base;
-    for (const { id, connected, state, match } of raft.progress()) {
-      if (how === 'all' && bound.excused.includes(id)) continue;
-      if (connected && state !== 'snapshot') needed = Math.min(needed, match);
-    }
-    const most = bound.maxFileSize / KEPT_FOR_OTHERS;
-    if (most > 0) needed = Math.max(needed, this.#keep(base, most));
-    // A snapshot in transit is useless on arrival without the entries after it, and so would be the
-    // next one, forever: only a full disk is worse.
-    return asLogIndex(log.full === null ? Math.min(needed, lowestSent() ?? needed) : needed);
   }
 
   /** The entry after which the log has about `bytes` up to `index`. */

@@ -34,11 +34,6 @@ export interface CheckpointSetup {
   readonly applied: () => LogIndex;
   /** The newest applied configuration, and all node ids up to there. */
   readonly membership: () => { readonly at: ConfigurationAt; readonly usedIds: readonly number[] };
-  /**
-   * The log must keep everything after this entry, for a snapshot that is being sent; null: no
-   * need.
-   */
-  readonly lowestSent: () => LogIndex | null;
   readonly bound: LogBound;
   readonly reserve: DiskReserve;
   /** Another node's snapshot is arriving in the store. */
@@ -83,8 +78,8 @@ export function dueReason(
   if (settings.raftSnapshotDisable || entries <= 1) return null;
   const share = shareOfLimits(raft);
   const size = settings.raftLogMaxFileSize * share * (bound.waiting.isOutpaced ? EARLY_START : 1);
-  // Entries kept for a node that lags are no reason for one snapshot after another.
-  const { bytes } = store.log;
+  // Entries that a cut has left are no reason for one snapshot after another.
+  const { bytes } = bound;
   if (size > 0 && bytes > size && store.log.bytesAfter(snapshot) > size / 2) return 'log size';
   const dirty = keyspace.changes.dirtyParts * USUAL_PART_BYTES;
   const most = settings.raftSnapshotMaxDirty * share;

@@ -1,4 +1,4 @@
-import { asLogIndex, type LogIndex, minIndex, NO_INDEX, type NodeId } from '../../../base/ids.ts';
+import { asLogIndex, type LogIndex, NO_INDEX, type NodeId } from '../../../base/ids.ts';
 import type { Member } from '../../../raft/configuration.ts';
 import type { Timer } from '../../../world/world.ts';
 import { SnapshotSender } from './sender.ts';
@@ -86,18 +86,6 @@ export class SnapshotSenders {
       this.#resting.set(id, timer);
     }
     this.#startNext();
-  }
-
-  /**
-   * Index of the oldest snapshot being sent, after which the log is needed; null: none is being
-   * sent.
-   */
-  lowestIndex(): LogIndex | null {
-    let lowest: LogIndex | null = null;
-    for (const { index } of this.#senders.values()) {
-      if (index !== null) lowest = lowest === null ? index : minIndex(lowest, index);
-    }
-    return lowest;
   }
 
   /** Stops sending to nodes that are not in `members`. */

@@ -130,7 +130,7 @@ t.test('a node that needs nothing ends it at once', (t) => {
 t.test('a busy node is asked again, with the newest snapshot', (t) => {
   const b = bench(SNAPSHOT, (_message, link) => link.say({ kind: 'refused', reason: 'busy' }));
   pass(b);
-  t.equal(b.leader.senders.lowestIndex(), null, 'the log need not be kept meanwhile');
+  t.equal(b.leader.senders.progressOf(2), null, 'the log need not be kept meanwhile');
   const newer = sampleSnapshot({ index: 200, snapshot: 2 });
   storeSnapshot(b.simulation, b.leader.disk, newer);
   b.leader.stored = newer.stored;

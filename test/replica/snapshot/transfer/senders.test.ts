@@ -118,7 +118,7 @@ t.test('a lost leadership ends all of them without a word', (t) => {
     pass(one, RETRY_MS * 2);
     t.same(one.leader.ended, []);
     t.equal(one.leader.senders.count, 0);
-    t.equal(one.leader.senders.lowestIndex(), null);
+    t.equal(one.leader.senders.progressOf(2), null);
     t.equal(one.links.size, 0);
   }
   t.end();
@@ -134,9 +134,9 @@ t.test('nodes that are no members any more get nothing', (t) => {
   t.end();
 });
 
-t.test('the log is needed from behind the oldest snapshot on', (t) => {
+t.test('each transfer names the entry after which its node needs the log', (t) => {
   const b = bench();
-  t.equal(b.leader.senders.lowestIndex(), null);
+  t.equal(b.leader.senders.progressOf(2), null);
   b.leader.sendTo(node(2));
   pass(b);
   const newer = sampleSnapshot({ index: 300, snapshot: 2 });
@@ -144,10 +144,10 @@ t.test('the log is needed from behind the oldest snapshot on', (t) => {
   b.leader.stored = newer.stored;
   b.leader.sendTo(node(3));
   pass(b);
-  t.equal(b.leader.senders.lowestIndex(), 100);
+  t.equal(b.leader.senders.progressOf(2)?.index, 100);
   b.links.get(2)?.say(DONE);
   pass(b);
-  t.equal(b.leader.senders.lowestIndex(), 300);
+  t.equal(b.leader.senders.progressOf(3)?.index, 300);
   t.end();
 });
 

@@ -189,7 +189,7 @@ t.test('checkpoints of the leader do not disturb a snapshot that is under way', 
   const b = bench(snapshot);
   b.leader.sendTo();
   b.simulation.run(() => b.follower.receiver.stats.chunks >= 10, PATIENCE);
-  t.equal(b.leader.senders.lowestIndex(), asLogIndex(100));
+  t.equal(b.leader.senders.progressOf(2)?.index, asLogIndex(100));
   const newer = sampleSnapshot({ index: 150, snapshot: 2, records: 200 });
   storeSnapshot(b.simulation, b.leader.disk, newer);
   b.leader.stored = newer.stored;
@@ -200,7 +200,7 @@ t.test('checkpoints of the leader do not disturb a snapshot that is under way', 
   runToEnd(b);
   t.same(b.leader.ended, ['2:100']);
   t.same(received(b), normalized(snapshot.entries));
-  t.equal(b.leader.senders.lowestIndex(), null);
+  t.equal(b.leader.senders.progressOf(2), null);
   t.end();
 });
 
@@ -255,7 +255,7 @@ t.test('a follower that cannot be reached for long is given up', (t) => {
   runToEnd(b);
   t.same(b.leader.ended, ['2:0']);
   t.ok(b.simulation.now - from > 60_000 && b.simulation.now - from < 70_000);
-  t.equal(b.leader.senders.lowestIndex(), null);
+  t.equal(b.leader.senders.progressOf(2), null);
   t.end();
 });
 

@@ -18,8 +18,8 @@ function formed(size: number, options: (node: number) => string[] = () => []): S
   return cluster;
 }
 
-function flood(cluster: SimCluster, keys = 40): Flood {
-  return new Flood(cluster, cluster.client([cluster.node(0).address]), { keys });
+function flood(cluster: SimCluster): Flood {
+  return new Flood(cluster, cluster.client([cluster.node(0).address]));
 }
 
 function isEqualAfter(cluster: SimCluster, writes: Flood): boolean {
@@ -33,12 +33,12 @@ function ask(cluster: SimCluster, node: SimNode, ...words: string[]): unknown {
 }
 
 /** One member with 3 MB of data, and a second that joins over a slow link while writes go on. */
-function joining(): { cluster: SimCluster; writes: Flood; newcomer: SimNode } {
-  const options = [...OPTIONS, '--raft.snapshot-req-max-count', '1'];
+function joining(...more: string[]): { cluster: SimCluster; writes: Flood; newcomer: SimNode } {
+  const options = [...OPTIONS, '--raft.snapshot-req-max-count', '1', ...more];
   const cluster = new SimCluster(new Simulation({ seed: SEED }), 2, options);
   const [leader, newcomer] = [cluster.node(0), cluster.node(1)];
   ask(cluster, leader, 'RAFT.CLUSTER', 'INIT');
-  const writes = flood(cluster, 150);
+  const writes = new Flood(cluster, cluster.client([leader.address]), { keys: 150, pause: 300 });
   writes.write(3 * LIMIT);
   cluster.simulation.network.setLatency(leader.machine.name, newcomer.machine.name, SLOW_LINK);
   new Pending(cluster.client([newcomer.address]), 'RAFT.CLUSTER', 'JOIN', nameOf(leader));
@@ -92,39 +92,48 @@ t.test('followers with slow snapshots keep the bound, and need none from the lea
   );
 });
 
-t.test('a follower with a slow disk is waited for, and one whose disk hangs is not', async (t) => {
-  const cluster = formed(3);
-  const slow = cluster.node(2);
-  slow.machine.disk.slowSyncs(50);
-  const writes = flood(cluster);
-  writes.write(4 * LIMIT);
-  t.equal(memberOf(slow).snapshots.received, 0);
-  slow.machine.disk.slowSyncs(30_000);
-  writes.write(4 * LIMIT);
-  t.ok(writes.longestWait < 10_000, `${writes.longestWait} ms`);
-  slow.machine.disk.slowSyncs(0);
-  t.ok(isEqualAfter(cluster, writes));
-});
+t.test(
+  'writers wait neither for a follower with a slow disk, nor for one that hangs',
+  async (t) => {
+    const cluster = formed(3);
+    const slow = cluster.node(2);
+    slow.machine.disk.slowSyncs(500);
+    const writes = flood(cluster);
+    writes.write(4 * LIMIT);
+    slow.machine.disk.slowSyncs(30_000);
+    writes.write(4 * LIMIT);
+    t.ok(writes.longestWait < 200, `${writes.longestWait} ms`);
+    slow.machine.disk.slowSyncs(0);
+    t.ok(isEqualAfter(cluster, writes));
+  },
+);
 
-t.test('a node joins with one snapshot, while writers go on more slowly', async (t) => {
-  const { cluster, writes, newcomer } = joining();
-  const { raft } = memberOf(cluster.node(0));
-  const started = cluster.simulation.now;
-  const voters = (): number => raft.committedConfiguration.members.filter((m) => m.voting).length;
-  bounded(cluster, 'it votes', () => voters() === 2);
-  const took = cluster.simulation.now - started;
-  t.equal(memberOf(newcomer).snapshots.received, 1);
-  t.ok(writes.longestWait < took / 3, `${writes.longestWait} of ${took} ms`);
-  t.ok(isEqualAfter(cluster, writes));
-});
+for (const level of [2, 4]) {
+  t.test(
+    `a node joins with one snapshot while several logs are written, at level ${level}`,
+    async (t) => {
+      const { cluster, writes, newcomer } = joining('--raft.max-feature-level', `${level}`);
+      const { raft, snapshots } = memberOf(cluster.node(0));
+      const voters = (): number =>
+        raft.committedConfiguration.members.filter((m) => m.voting).length;
+      bounded(cluster, 'the log is retained', () => logBytes(cluster.node(0)) > 2 * LIMIT);
+      const waited = snapshots.bound.waiting.milliseconds;
+      bounded(cluster, 'it votes', () => voters() === 2);
+      t.equal(memberOf(newcomer).snapshots.received, 1);
+      t.ok(snapshots.bound.waiting.milliseconds - waited < 200);
+      t.ok(isEqualAfter(cluster, writes));
+      bounded(cluster, 'the log is short again', () => logBytes(cluster.node(0)) < 2 * LIMIT);
+    },
+  );
+}
 
-t.test('a node that dies while it joins holds up writers only briefly', async (t) => {
+t.test('a node that dies while it joins holds up no writer', async (t) => {
   const { cluster, writes, newcomer } = joining();
   const arrived = (): number => newcomer.server?.node.member?.snapshots.receiver.stats.bytes ?? 0;
   bounded(cluster, 'some has arrived', () => arrived() > LIMIT / 2);
   newcomer.crash('power');
   writes.write(3 * LIMIT);
-  t.ok(writes.longestWait < 4000, `${writes.longestWait} ms`);
+  t.ok(writes.longestWait < 500, `${writes.longestWait} ms`);
   newcomer.restart();
   t.ok(isEqualAfter(cluster, writes));
 });
