@@ -2,7 +2,6 @@ import net from 'node:net';
 import { batchOf, Pipeline } from '../compare/pipeline.ts';
 
 const BATCH = 1000;
-const VALUE = 'w'.repeat(64);
 
 /**
  * Writes at a steady rate whatever the server does: every millisecond some SETs are due, each batch
@@ -14,14 +13,21 @@ export class SteadyWrites {
   /** When each answered write was due, and its latency in ms. Objects would cause pauses here. */
   readonly #at: number[] = [];
   readonly #took: number[] = [];
+  readonly #value: string;
   readonly #keys: number;
   readonly #perMillisecond: number;
   #next = 0;
   #written = 0;
   #timer: NodeJS.Timeout | null = null;
   #started = 0;
+  hasErrors = false;
 
-  constructor(port: number, load: { perSecond: number; connections: number; keys: number }) {
+  constructor(
+    port: number,
+    load: { perSecond: number; connections: number; keys: number; valueBytes?: number },
+  ) {
+    const { valueBytes = 64 } = load;
+    this.#value = `$${valueBytes}\r\n${'w'.repeat(valueBytes)}`;
     this.#keys = load.keys;
     this.#perMillisecond = load.perSecond / 1000;
     for (let i = 0; i < load.connections; i++) {
@@ -61,12 +67,13 @@ export class SteadyWrites {
       // A write that could not be sent in time was due all the same.
       const due = this.#started + this.#written / this.#perMillisecond;
       (this.#due[i] as number[]).push(due);
-      this.#sockets[i]?.write(`*3\r\n$3\r\nSET\r\n$16\r\n${key}\r\n$64\r\n${VALUE}\r\n`, 'latin1');
+      this.#sockets[i]?.write(`*3\r\n$3\r\nSET\r\n$16\r\n${key}\r\n${this.#value}\r\n`, 'latin1');
     }
   }
 
   #received(chunk: Buffer, due: number[]): void {
     const now = performance.now();
+    this.hasErrors ||= chunk.includes('-');
     for (const byte of chunk) {
       if (byte !== 10) continue;
       const at = due.shift() ?? now;

@@ -48,7 +48,8 @@ export function groupView({ reports, hasAskedAll, absences = {} }: GroupReports)
   const nodes = members.map((member) =>
     nodeView(member, reportOf(member.id), { ...group, isLinked: isLinked(member.id) }),
   );
-  const works = ({ id, progress, isWitness, diskFault }: MemberStatus): boolean => {
+  const works = ({ id, progress, isWitness, diskFault, isSlow }: MemberStatus): boolean => {
+    if (isSlow) return false;
     const report = reportOf(id);
     if (report !== undefined) return isHeard(progress) && canStore(report);
     if (diskFault === 'full' || diskFault === 'hangs') return false;
@@ -91,9 +92,22 @@ export function reportedProblems(informed: NodeStatus, all: readonly NodeStatus[
     ...importProblems(informed),
     ...sourceProblems(informed),
     ...shapeProblems(informed),
+    ...slowProblems(informed),
     ...all.flatMap(nodeProblems),
     ...differencesInGroup(all),
   ];
+}
+
+function slowProblems({ raft, log }: NodeStatus): Problem[] {
+  return raft.members.flatMap((member) => {
+    if (!member.isSlow) return [];
+    const lag = log.commitIndex - (member.progress?.match ?? 0);
+    return problem(
+      'node-slow',
+      `${member.isWitness ? 'Witness' : 'Node'} ${addressText(member)} is slow: it lacks ${lag} committed ` +
+        'entries, and is seconds behind its leader. If that lasts, check its network, disk and CPU',
+    );
+  });
 }
 
 function shapeProblems({ raft: { members } }: NodeStatus): Problem[] {

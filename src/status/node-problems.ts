@@ -15,6 +15,7 @@ export const STALLED_REPAIR = 'has lost entries, and reaches no copy of them. St
 const OF_GROUP: readonly ProblemCode[] = [
   'no-cluster',
   'no-leader',
+  'node-slow',
   'importing',
   'slots-unassigned',
 ];

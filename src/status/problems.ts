@@ -42,6 +42,7 @@ const IMPACTS = {
   'two-claimants': 'danger',
   'certificate-expired': 'danger',
   'node-down': 'degraded',
+  'node-slow': 'degraded',
   'link-down': 'degraded',
   'no-witness': 'degraded',
   'join-failed': 'degraded',

@@ -60,6 +60,7 @@ function ofDataset({ raft, log, serving }: Report): Unready | null {
   if (!serving.isVoter) return behind('not a voter yet');
   if (serving.knowsNoSlots)
     return unready('slots-unassigned', 'no slots: this group is not linked to a cluster');
+  if (serving.isSlow) return unready('node-slow', 'slow: it is seconds behind its leader');
   if (serving.keepsUp) return null;
   if (!serving.knowsCommit) return behind(`no entry of term ${raft.term} is committed here`);
   const { appliedIndex, commitIndex } = log;

@@ -48,6 +48,8 @@ export interface ServingStatus {
   readonly isVoter: boolean;
   /** It has a slot map in which no group holds a slot. */
   readonly knowsNoSlots: boolean;
+  /** Its leader says that it lacks entries which were committed seconds ago. */
+  readonly isSlow?: boolean;
   /** A moment ago it had applied all that was committed. */
   readonly keepsUp: boolean;
   /** Its commit index is that of the current term. */
@@ -125,6 +127,8 @@ export interface MemberStatus {
   readonly link: LinkStatus | null;
   /** Only a leader knows: its last entry that is on this member's disk, and how long it is silent. */
   readonly progress: { readonly match: number; readonly silentMs: number } | null;
+  /** Only a leader knows: the member answers, but lacks entries that were committed seconds ago. */
+  readonly isSlow?: boolean;
   /** What a witness has said is wrong with its disk. Other members tell that in their own reports. */
   readonly diskFault?: 'full' | 'hangs' | 'low';
 }

@@ -6,7 +6,7 @@ import type { SnapshotPoint } from '../../raft/snapshot.ts';
 import type { Timer } from '../../world/world.ts';
 import { AwaitedSnapshot } from '../space/awaited-snapshot.ts';
 import { DiskReserve, type ReserveSettings } from '../space/disk-reserve.ts';
-import { logPositions } from '../space/laggards.ts';
+import { Laggards } from '../space/laggards.ts';
 import { LogBound } from '../space/log-bound.ts';
 import { WaitingAppends } from '../space/waiting-appends.ts';
 import { Checkpoints } from './checkpoint/checkpoints.ts';
@@ -67,6 +67,7 @@ export class Snapshots {
   readonly senders: SnapshotSenders;
   readonly receiver: SnapshotReceiver;
   readonly bound: LogBound;
+  readonly laggards: Laggards;
   readonly reserve: DiskReserve;
   readonly awaited: AwaitedSnapshot = new AwaitedSnapshot();
   readonly appends: WaitingAppends;
@@ -121,7 +122,7 @@ export class Snapshots {
       ...setup,
       ...demand,
       reserve: this.reserve,
-      positions: (skipped) => logPositions(raft, this.senders, skipped),
+      positions: (skipped) => this.laggards.positions(skipped),
       delay: () => this.checkpoints.delay,
       cutting: () => this.checkpoints.cutting,
       isFailing: () => this.checkpoints.isFailing || this.awaited.isOverdue,
@@ -134,6 +135,8 @@ export class Snapshots {
       isReceiving: () => this.receiver.progress !== null,
       shrunk: () => this.#offerToWitnesses(),
     });
+    const { senders, checkpoints } = this;
+    this.laggards = new Laggards({ ...setup, senders, checkpoints });
   }
 
   /** Periodic work, before the core's effects are performed. */

@@ -1,16 +1,185 @@
 import type { NodeId } from '../../base/ids.ts';
+import { isVoter } from '../../raft/configuration.ts';
+import type { Progress } from '../../raft/progress.ts';
 import type { Raft } from '../../raft/raft.ts';
+import type { LogStore } from '../log-store.ts';
+import type { Checkpoints } from '../snapshot/checkpoint/checkpoints.ts';
 import type { SnapshotSenders } from '../snapshot/transfer/senders.ts';
+import { type BoundSettings, LITTLE, logLimit, WORTH_A_SNAPSHOT } from './log-bound.ts';
 
-/** For each member in reach that is not `skipped`, the entry after which it needs its leader's log. */
-export function logPositions(
-  raft: Raft,
-  senders: Pick<SnapshotSenders, 'progressOf'>,
-  skipped: readonly NodeId[],
-): number[] {
-  return [...raft.progress()].flatMap(({ id, state, connected, match, previous }) => {
-    if (state === 'snapshot') return senders.progressOf(id)?.index ?? [];
-    if (!connected || skipped.includes(id)) return [];
+/** A member is slow if it lacks an entry that was committed so many ms ago. */
+const SLOW_MS = 5000;
+/** A member that is silent for so many ms is down, and not slow. */
+const SILENCE_MS = 3000;
+/** Milliseconds for which the log is retained for a member that has got a snapshot and then fell silent. */
+const RETURN_MS = 60_000;
+/** Milliseconds over which the rate of writes is measured. */
+const SAMPLE_MS = 2000;
+/** The longest pause before another snapshot is sent, as a multiple of the attempt that has failed. */
+const MAX_PAUSE_FACTOR = 3;
+/** Milliseconds by which that pause may grow while it waits for a compaction. */
+const MAX_PAUSE_EXTENSION = 60_000;
+/** Writes are calm if they would take so many ms to produce a member's backlog. */
+const CALM_MS = 60_000;
+
+interface LaggardsSetup {
+  readonly raft: Raft;
+  readonly store: Pick<LogStore, 'bytes' | 'log'>;
+  readonly keyspace: { readonly bytes: number };
+  readonly settings: BoundSettings;
+  readonly senders: Pick<SnapshotSenders, 'progressOf' | 'pause' | 'resume'>;
+  readonly checkpoints: Pick<Checkpoints, 'isBusy' | 'isFailing' | 'compactAll' | 'whenTidy'>;
+  readonly log: (text: string) => void;
+  readonly warn: (text: string) => void;
+}
+
+/** A moment, and how many bytes had been appended by then. */
+interface Moment {
+  readonly at: number;
+  readonly appended: number;
+}
+
+class Lag {
+  /** The member is on its way to this commit index, which was reached at `since`. */
+  target = 0;
+  since: number;
+  isSlow = false;
+  /** The start of its attempt to catch up by a snapshot and the log after it. */
+  attempt: (Moment & { hasSnapshot: boolean }) | null = null;
+  /** How many attempts in a row the writes have outrun. */
+  failures = 0;
+  /** The next begins with the first compaction from `until` on, or when writes are down to `rate`. */
+  pause: { readonly until: number; readonly rate: number } | null = null;
+  /** A new snapshot would bring it up to date sooner than the log. */
+  skipsLog = false;
+
+  constructor(now: number) {
+    this.since = now;
+  }
+}
+
+/** Finds a leader's slow members, and lets them catch up at no cost to writers. SPEC.md has the rules. */
+export class Laggards {
+  readonly #setup: LaggardsSetup;
+  /** A new term, or a member that is added again, has a new progress. */
+  readonly #lags: WeakMap<Progress, Lag> = new WeakMap();
+  #firstIndex = 0;
+  #logBytes = 0;
+  #appended = 0;
+  #sample: Moment = { at: 0, appended: 0 };
+  /** A learner is behind by nature, so it is listed only once writes have outrun it. */
+  slow: readonly NodeId[] = [];
+
+  constructor(setup: LaggardsSetup) {
+    this.#setup = setup;
+  }
+
+  /** For each member that is not `skipped` and catches up by the log, the entry after which it needs it. */
+  positions(skipped: readonly NodeId[]): number[] {
+    const { raft } = this.#setup;
+    return [...raft.progress()].flatMap((progress) => {
+      const { id, state, connected, lastContact } = progress;
+      const lag = this.#lags.get(progress);
+      const isThere = connected || (Boolean(lag?.attempt) && raft.now < lastContact + RETURN_MS);
+      const needsLog = state === 'snapshot' || (isThere && !skipped.includes(id));
+      return needsLog && lag?.skipsLog !== true ? (this.#positionOf(progress) ?? []) : [];
+    });
+  }
+
+  /** `isAble` says whether a member has a working disk with room. One that has not is not called slow. */
+  poll(isAble: (id: NodeId) => boolean): void {
+    const { raft, store, warn } = this.#setup;
+    this.#appended += Math.max(0, store.bytes - this.#logBytes);
+    this.#logBytes = store.bytes;
+    const rate = raft.now < this.#sample.at + SAMPLE_MS ? null : this.#rateSince(this.#sample);
+    if (rate !== null) this.#sample = { at: raft.now, appended: this.#appended };
+    const slow: NodeId[] = [];
+    for (const progress of raft.role === 'leader' ? raft.progress() : []) {
+      const { id, lastContact } = progress;
+      const lag = this.#lags.get(progress) ?? new Lag(raft.now);
+      this.#lags.set(progress, lag);
+      this.#measure(progress, lag, isAble(id) && raft.now < lastContact + SILENCE_MS);
+      this.#followAttempt(progress, lag);
+      this.#endPause(id, lag, rate);
+      if (rate !== null) this.#weighBacklog(progress, lag, rate);
+      if (!lag.isSlow || (lag.failures === 0 && !isVoter(raft.configuration, id))) continue;
+      slow.push(id);
+      if (this.slow.includes(id)) continue;
+      warn(
+        `Node ${id} is slow: it lacks entries that were committed over ${SLOW_MS / 1000} s ago. If that ` +
+          'lasts, check its network, disk and CPU',
+      );
+    }
+    this.slow = slow;
+    this.#firstIndex = raft.firstIndex;
+  }
+
+  #measure({ match }: Progress, lag: Lag, isUp: boolean): void {
+    const { now, commit } = this.#setup.raft;
+    const isLate = isUp && now > lag.since + SLOW_MS;
+    if (isUp && match < lag.target) {
+      lag.isSlow ||= isLate;
+      return;
+    }
+    lag.target = commit;
+    lag.since = now;
+    if (isLate) return;
+    lag.isSlow = false;
+    lag.skipsLog = false;
+    lag.failures = 0;
+    if (isUp) lag.attempt = null;
+  }
+
+  /** Ends an attempt once the log no longer has the entries that must follow its snapshot. */
+  #followAttempt({ id, state }: Progress, lag: Lag): void {
+    const { raft, senders, log } = this.#setup;
+    if (state !== 'snapshot' && lag.attempt !== null) lag.attempt.hasSnapshot = true;
+    const transfer = state === 'snapshot' ? senders.progressOf(id) : null;
+    if (transfer === null) return;
+    lag.pause = null;
+    lag.attempt ??= { at: raft.now, appended: this.#appended, hasSnapshot: false };
+    if (!lag.attempt.hasSnapshot && transfer.index + 1 >= raft.firstIndex) return;
+    const factor = lag.skipsLog ? 0 : Math.min(lag.failures++, MAX_PAUSE_FACTOR);
+    const pause = factor * (raft.now - lag.attempt.at);
+    log(
+      `Node ${id} needs a newer snapshot, because the log has been compacted meanwhile. It is sent ` +
+        (pause === 0
+          ? 'now'
+          : `in ${Math.ceil(pause / 1000)} s at the earliest, or when writes slow down`),
+    );
+    senders.pause(id, pause + MAX_PAUSE_EXTENSION);
+    lag.pause = { until: raft.now + pause, rate: this.#rateSince(lag.attempt) / 2 };
+    lag.attempt = null;
+  }
+
+  /** Just after a compaction, the snapshot is new and the member has the most time until the next. */
+  #endPause(id: NodeId, lag: Lag, rate: number | null): void {
+    const { raft, senders, checkpoints } = this.#setup;
+    if (lag.pause === null) return;
+    const isDue = raft.now >= lag.pause.until && raft.firstIndex > this.#firstIndex;
+    if (lag.failures > 1 && !isDue && (rate === null || rate > lag.pause.rate)) return;
+    lag.pause = null;
+    checkpoints.whenTidy(() => senders.resume(id));
+  }
+
+  /** `rate` is that of the latest writes, in bytes per ms. */
+  #weighBacklog(progress: Progress, lag: Lag, rate: number): void {
+    const { raft, store, keyspace, settings, senders, checkpoints } = this.#setup;
+    const position = (lag.isSlow ? this.#positionOf(progress) : undefined) ?? raft.commit;
+    const backlog = store.log.bytesAfter(position) - store.log.bytesAfter(raft.commit);
+    const { total = 0, bytes = 0 } = senders.progressOf(progress.id) ?? {};
+    const worthwhile = WORTH_A_SNAPSHOT * keyspace.bytes + LITTLE * logLimit(settings);
+    lag.skipsLog = backlog > rate * CALM_MS && backlog + Math.max(0, total - bytes) > worthwhile;
+    if (lag.skipsLog && !checkpoints.isBusy && !checkpoints.isFailing) checkpoints.compactAll();
+  }
+
+  /** Undefined: the member needs a snapshot, and none is being sent. */
+  #positionOf({ id, state, match, previous }: Progress): number | undefined {
+    if (state === 'snapshot') return this.#setup.senders.progressOf(id)?.index;
     return state === 'probe' ? previous : match;
-  });
+  }
+
+  #rateSince({ at, appended }: Moment): number {
+    return (this.#appended - appended) / Math.max(1, this.#setup.raft.now - at);
+  }
 }

@@ -36,7 +36,7 @@ const FULL_WITH_COPY = 1.85;
 export const LITTLE: number = 1 / 16;
 
 /** A member is better served by the log than by a snapshot until it lacks this many times that snapshot. */
-const WORTH_A_SNAPSHOT = 2;
+export const WORTH_A_SNAPSHOT = 2;
 
 const SLOWED_DOWN: string =
   'Writes are slowed down: the Raft log is full, and snapshots cannot keep up. To trade disk space for ' +

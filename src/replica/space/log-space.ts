@@ -1,4 +1,4 @@
-import { NO_NODE } from '../../base/ids.ts';
+import { NO_NODE, type NodeId } from '../../base/ids.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { isVoter } from '../../raft/configuration.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
@@ -111,6 +111,13 @@ export class LogSpace {
     return this.isFull ? this.#retryAt : Number.POSITIVE_INFINITY;
   }
 
+  /** Whether the leader goes on without this member, because it is slow or short of storage. */
+  isLeftBehind(id: NodeId): boolean {
+    const { raft, snapshots } = this.#setup;
+    if (raft.role !== 'leader') return this.reports.of(raft.leader).excused.includes(id);
+    return this.#verdict.excused.includes(id) || snapshots.laggards.slow.includes(id);
+  }
+
   /** For a writer that is no client: calls back once writes need not wait. */
   whenRoom(callback: () => void): void {
     if (this.verdict.mustWait || this.#waiting.length > 0) this.#waiting.push(callback);
@@ -126,18 +133,20 @@ export class LogSpace {
 
   poll(now: number): void {
     const { raft, snapshots, settings } = this.#setup;
-    const { reserve, bound } = snapshots;
+    const { reserve, bound, laggards } = snapshots;
     reserve.poll(now);
     this.#pollDisk(now);
     bound.poll();
+    laggards.poll((id) => this.reports.of(id).disk === 'ok' && !isShort(this.reports.of(id).state));
     this.#verdict = this.#judge();
     const { excused, mustWait } = this.#verdict;
     const { state, limit } = this.own;
-    const isExcused = isShort(state) && this.reports.of(raft.leader).excused.includes(raft.self);
+    const isExcused = isShort(state) && raft.role !== 'leader' && this.isLeftBehind(raft.self);
     bound.excused = isExcused ? [raft.self] : excused;
     const isLimited = limit < logLimit(settings) && bound.limit < Number.POSITIVE_INFINITY;
-    const hasNews = state !== 'ample' || isLimited || excused.length > 0;
-    this.reports.exchange(hasNews ? { ...this.own, excused } : null, now);
+    const leftBehind = [...excused, ...laggards.slow];
+    const hasNews = state !== 'ample' || isLimited || leftBehind.length > 0;
+    this.reports.exchange(hasNews ? { ...this.own, excused: leftBehind } : null, now);
     if (this.#relief.poll(this.#peers ?? [])) this.#entryAt = now;
     else if (!mustWait) this.#entryAt = now + PROBE_INTERVAL;
     this.#logShortage(now);
@@ -167,13 +176,15 @@ export class LogSpace {
   }
 
   #measurePeers(): PeerStorage[] {
-    const { raft, settings } = this.#setup;
+    const { raft, settings, snapshots } = this.#setup;
+    const { slow } = snapshots.laggards;
     return [...raft.progress()].map(({ id, match, connected, lastContact }) => ({
       id,
       match,
       isVoter: isVoter(raft.configuration, id),
       isWitness: raft.isWitness(id),
-      isAvailable: connected && raft.now - lastContact <= settings.raftElectionTimeout,
+      isAvailable:
+        connected && !slow.includes(id) && raft.now - lastContact <= settings.raftElectionTimeout,
       report: this.reports.of(id),
     }));
   }

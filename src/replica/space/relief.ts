@@ -12,7 +12,7 @@ const SELF_HELP_MS = 5000;
 export interface ReliefSetup {
   readonly raft: Raft;
   readonly keyspace: Pick<Keyspace, 'bytes'>;
-  readonly snapshots: Pick<Snapshots, 'bound' | 'reserve' | 'checkpoints'>;
+  readonly snapshots: Pick<Snapshots, 'bound' | 'reserve' | 'checkpoints' | 'laggards'>;
 }
 
 /**

@@ -24,7 +24,7 @@ export interface SpaceReport {
   readonly leastGain: number;
   /** The largest snapshot that it could take instead of its own files. */
   readonly capacity: number;
-  /** From a leader: the short nodes that it commits without. */
+  /** From a leader: the members that it commits without, because they are short of storage or slow. */
   readonly excused: readonly number[];
 }
 

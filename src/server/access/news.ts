@@ -30,6 +30,7 @@ export function whenAllKnow(
     if (isOver) return;
     const others = raft
       .dataProgress()
+      .filter(({ id }) => !replica.space.isLeftBehind(id))
       .filter(
         ({ connected, state, lastContact }) =>
           connected && state === 'replicate' && lastContact > began - PATIENCE,

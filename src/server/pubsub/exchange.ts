@@ -139,8 +139,8 @@ export class Exchange implements PubSubEvents {
    * Subscribers of a node that is left behind or cut off would wait unawares, while other nodes can serve
    * them.
    */
-  #checkStall({ isLeader, leader, space, snapshots, self, settings }: Replica): void {
-    const isLeftBehind = !isLeader && (space.isStuck || snapshots.bound.excused.includes(self));
+  #checkStall({ isLeader, leader, space, self, settings }: Replica): void {
+    const isLeftBehind = !isLeader && (space.isStuck || space.isLeftBehind(self));
     if (isLeftBehind) this.tracking.stalled();
     if ((!isLeftBehind && leader !== NO_NODE) || this.subscriptions.isEmpty) {
       this.#stalledSince = null;
@@ -150,7 +150,9 @@ export class Exchange implements PubSubEvents {
     this.#stalledSince ??= now;
     if (now - this.#stalledSince < STALLED_ELECTIONS * settings.raftElectionTimeout) return;
     this.#stalledSince = null;
-    this.disconnect(isLeftBehind ? 'this node cannot store entries' : 'this node has no leader');
+    this.disconnect(
+      isLeftBehind ? 'this node cannot store entries in time' : 'this node has no leader',
+    );
   }
 
   /** On the main port. Such clients talk to all nodes, so none must stand in for the others. */

@@ -39,7 +39,7 @@ const MEMBER = object(
     link: nullable(object({ state: STRING, ...figures('connectedSecondsAgo connects errors') })),
     progress: nullable(object(figures('match silentMs'))),
   },
-  { diskFault: STRING },
+  { diskFault: STRING, isSlow: FLAG },
 );
 
 const RAFT = object({
@@ -121,7 +121,7 @@ const SERVING = object(
     ...fields(FLAG, 'isStopping hasLostEntries isQuarantined isLedByWitness isLeftBehind'),
     ...fields(FLAG, 'isImporting isVoter knowsNoSlots keepsUp knowsCommit'),
   },
-  { isCopy: FLAG },
+  { isCopy: FLAG, isSlow: FLAG },
 );
 
 const ADMISSION = object({

@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { asNodeId } from '../../base/ids.ts';
 import {
   checkPeerValue,
   Malformed,
@@ -16,6 +17,8 @@ import { SILENT, UNREACHABLE, WITNESS } from '../status/peer-questions.ts';
 import type { Answer } from '../status/questions.ts';
 import type { Status } from '../status/status.ts';
 
+/** Milliseconds for which a lookup waits for a member that its leader has left behind. */
+const SLOW_NODE_MS = 100;
 const KIND = 'standalone';
 const TOO_OLD = 'it runs an older release. Upgrade all nodes';
 
@@ -153,10 +156,14 @@ export class AllNodes {
   }
 
   #askMembers(ids: readonly number[], request: string, done: (answers: Gathered) => void): void {
-    const { status, groups } = this.#host;
+    const { status, groups, node } = this.#host;
     const question = { kind: KIND, parameters: { request }, user: '', from: '' };
-    // Less than another group waits for this node's answer.
-    status.peers.askAll(ids, question, groups.calls.timeout / 4, (answers) => {
+    const ask = (id: number, answer: (answer: Answer) => void): void => {
+      const isOptional = node.member?.space.isLeftBehind(asNodeId(id)) && skipsSilent(request);
+      // Less than another group waits for this node's answer.
+      status.peers.ask(id, question, isOptional ? SLOW_NODE_MS : groups.calls.timeout / 4, answer);
+    };
+    fanOut(ids, ask, (answers) => {
       done(gathered(answers, request));
       this.#host.touch();
     });

@@ -64,6 +64,7 @@ function members(source: StatusSource, replica: Replica): MemberStatus[] {
               match: follower.match,
               silentMs: Math.max(0, Math.round(now - follower.lastContact)),
             },
+      ...(replica.snapshots.laggards.slow.includes(id) && { isSlow: true }),
       ...(member.isWitness === true && diskFault(replica, id)),
     };
   });

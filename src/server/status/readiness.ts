@@ -1,6 +1,7 @@
 import { NO_NODE } from '../../base/ids.ts';
 import { isVoter } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { isShort } from '../../replica/space/verdict.ts';
 import { whyNotReady } from '../../status/readiness.ts';
 import type { ServingStatus } from '../../status/types.ts';
 import { logStatus, raftStatus } from './raft-status.ts';
@@ -43,7 +44,8 @@ export class Readiness {
       isQuarantined: groups.quarantine.refusal !== null,
       isCopy: copies.refusal !== null,
       isLedByWitness: is(({ raft, leader }) => raft.leader !== NO_NODE && leader === NO_NODE),
-      isLeftBehind: is(({ snapshots, self }) => snapshots.bound.excused.includes(self)),
+      isLeftBehind: is(({ space, self }) => space.isLeftBehind(self) && isShort(space.own.state)),
+      isSlow: is(({ space, self }) => space.isLeftBehind(self) && !isShort(space.own.state)),
       isImporting: is(({ keyspace }) => keyspace.isImporting),
       isVoter: is(({ raft, self }) => isVoter(raft.configuration, self)),
       knowsNoSlots: groups.store.view?.state.ranges.length === 0,

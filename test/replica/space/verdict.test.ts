@@ -17,7 +17,11 @@ const FAILING = { state: 'failing' };
 /** Node 1 leads. Each member is given by how its report differs from that of a node with ample space. */
 function verdict([own, ...others], measured = {}) {
   const peers = others.map((report, i) => ({
-    ...{ id: i + 2, match: i, isVoter: true, isWitness: false, isAvailable: report !== null },
+    id: i + 2,
+    match: i,
+    isVoter: true,
+    isWitness: false,
+    isAvailable: report !== null,
     report: { ...AMPLE, ...report },
   }));
   const rest = { logLimit: 1000, isLogFull: false, hasDiskTimedOut: false, ...measured };

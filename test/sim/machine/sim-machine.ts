@@ -199,6 +199,11 @@ export class SimMachine implements NetworkHost {
     this.#clock.go(this.#parts.kernel.now);
   }
 
+  /** All work of the current process takes so many times as long. */
+  slowCpu(factor: number): void {
+    if (this.#process !== null) this.#process.slowness = factor;
+  }
+
   /** Keeps the process busy with one task for this long. Its second thread is not affected. */
   keepBusy(milliseconds: number): void {
     this.#process?.tell('call', 'busy', () => this.#process?.consume(milliseconds));

@@ -46,6 +46,8 @@ export class SimProcess {
   readonly cpu: CpuOptions;
   readonly resources: Set<ProcessResource> = new Set();
   readonly #wake: Wake = new Wake(this);
+  /** All its work takes so many times as long. */
+  slowness = 1;
   #alive = true;
   #inbox: Delivery[] = [];
   #turnEnds: (() => void)[] = [];
@@ -92,7 +94,7 @@ export class SimProcess {
   }
 
   consume(milliseconds: number): void {
-    this.#busyUntil = this.localNow() + milliseconds;
+    this.#busyUntil = this.localNow() + milliseconds * this.slowness;
     this.#cpuUsed += milliseconds;
   }
 

@@ -223,7 +223,7 @@ export class Checkpoints {
     this.#setup.world.process.collectGarbage();
   }
 
-  /** Begins a cut if the log is nearly full or retains much in vain, and a snapshot allows it. Not while busy. */
+  /** Begins a cut if that helps a nearly full log, or frees retained entries. Not while busy. */
   makeRoom(): boolean {
     const { bound, disk, touch } = this.#setup;
     const index = disk.stored?.meta.index;

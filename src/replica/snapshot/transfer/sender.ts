@@ -317,6 +317,8 @@ export class SnapshotSender {
 
   /** Stops without calling `ended`. */
   stop(): void {
+    // On a thin link, chunks that are still buffered would delay the next snapshot.
+    if (!this.#window.isEmpty) this.#link.abort();
     this.#phase = 'over';
     this.#watch?.cancel();
     this.#dropSnapshot();

@@ -79,13 +79,28 @@ export class SnapshotSenders {
       this.#setup.ended(id, asLogIndex(index));
     } else {
       this.stats.failed++;
-      const timer = this.#setup.world.timers.after(RETRY_MS, () => {
-        this.#resting.delete(id);
-        this.#setup.ended(id, NO_INDEX);
-      });
-      this.#resting.set(id, timer);
+      this.#rest(id, RETRY_MS);
     }
     this.#startNext();
+  }
+
+  /** Ends the transfer to a node. The next may begin after `delay` ms, or after {@link resume}. */
+  pause(id: NodeId, delay: number): void {
+    this.#forget(id);
+    this.#rest(id, delay);
+    this.#startNext();
+  }
+
+  resume(id: NodeId): void {
+    if (this.#resting.has(id)) this.pause(id, 0);
+  }
+
+  #rest(id: NodeId, delay: number): void {
+    const timer = this.#setup.world.timers.after(delay, () => {
+      this.#resting.delete(id);
+      this.#setup.ended(id, NO_INDEX);
+    });
+    this.#resting.set(id, timer);
   }
 
   /** Stops sending to nodes that are not in `members`. */

@@ -29,9 +29,9 @@ export class RouteHints {
     this.#host = host;
     this.#store = store;
     this.#calls = calls;
-    host.events.memberTick.add(({ space, snapshots, self }) => {
+    host.events.memberTick.add(({ space, self }) => {
       if (store.view === null) return;
-      if (space.isStuck || snapshots.bound.excused.includes(self)) this.refresh();
+      if (space.isStuck || space.isLeftBehind(self)) this.refresh();
       else if (host.now() > this.#askedAt + LIFETIME) store.hint(null);
     });
   }

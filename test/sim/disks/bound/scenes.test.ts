@@ -38,7 +38,7 @@ function joining(...more: string[]): { cluster: SimCluster; writes: Flood; newco
   const cluster = new SimCluster(new Simulation({ seed: SEED }), 2, options);
   const [leader, newcomer] = [cluster.node(0), cluster.node(1)];
   ask(cluster, leader, 'RAFT.CLUSTER', 'INIT');
-  const writes = new Flood(cluster, cluster.client([leader.address]), { keys: 150, pause: 300 });
+  const writes = new Flood(cluster, cluster.client([leader.address]), { keys: 150, pause: 150 });
   writes.write(3 * LIMIT);
   cluster.simulation.network.setLatency(leader.machine.name, newcomer.machine.name, SLOW_LINK);
   new Pending(cluster.client([newcomer.address]), 'RAFT.CLUSTER', 'JOIN', nameOf(leader));
