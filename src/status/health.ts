@@ -1,6 +1,6 @@
 import { addressText } from '../base/address.ts';
 import type { GroupView, NodeDetails, NodeView, ReplicaView } from './api-types.ts';
-import { brokenLinks, isHeard } from './links.ts';
+import { brokenLinks, isForked, isHeard } from './links.ts';
 import { nodeProblems } from './node-problems.ts';
 import { type Problem, problem } from './problems.ts';
 import { IMPORTING } from './readiness.ts';
@@ -92,7 +92,8 @@ export function reportedProblems(informed: NodeStatus, all: readonly NodeStatus[
     ...importProblems(informed),
     ...sourceProblems(informed),
     ...shapeProblems(informed),
-    ...slowProblems(informed),
+    // The other side of a fork takes no entries, however fast it is.
+    ...(isForked(informed) ? [] : slowProblems(informed)),
     ...all.flatMap(nodeProblems),
     ...differencesInGroup(all),
   ];

@@ -32,7 +32,7 @@ export function brokenLinks(informed: NodeStatus, all: readonly NodeStatus[]): s
   });
 }
 
-function isForked({ alarms = [] }: NodeStatus): boolean {
+export function isForked({ alarms = [] }: NodeStatus): boolean {
   return alarms.some(({ code }) => code === 'history-forked');
 }
 

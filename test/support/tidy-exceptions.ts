@@ -7,7 +7,9 @@ export const LONG_FILES: Readonly<Record<string, string>> = {
 export const LONG_FUNCTIONS: Readonly<Record<string, string>> = {};
 
 /** The same for folders with many files. */
-export const LARGE_FOLDERS: Readonly<Record<string, string>> = {};
+export const LARGE_FOLDERS: Readonly<Record<string, string>> = {
+  bench: '`make bench` finds each benchmark by the name of its file',
+};
 
 /** Tests that read a real clock, and what for. None of them asserts how long something takes. */
 export const CLOCK_READERS: Readonly<Record<string, string>> = {

@@ -14,7 +14,11 @@ const SILENCE_MS = 3000;
 /** Milliseconds for which the log is retained for a member that has got a snapshot and then fell silent. */
 const RETURN_MS = 60_000;
 /** Milliseconds over which the rate of writes is measured. */
-const SAMPLE_MS = 2000;
+const SAMPLE_MS = 1000;
+/** With each sample, the rate falls to this share at the least. */
+const RATE_DECAY = 2 / 3;
+/** Bytes per ms below which the cluster counts as idle. */
+const IDLE_RATE = 1;
 /** The longest pause before another snapshot is sent, as a multiple of the attempt that has failed. */
 const MAX_PAUSE_FACTOR = 3;
 /** Milliseconds by which that pause may grow while it waits for a compaction. */
@@ -66,6 +70,7 @@ export class Laggards {
   #firstIndex = 0;
   #logBytes = 0;
   #appended = 0;
+  #rate = 0;
   #sample: Moment = { at: 0, appended: 0 };
   /** A learner is behind by nature, so it is listed only once writes have outrun it. */
   slow: readonly NodeId[] = [];
@@ -88,11 +93,8 @@ export class Laggards {
 
   /** `isAble` says whether a member has a working disk with room. One that has not is not called slow. */
   poll(isAble: (id: NodeId) => boolean): void {
-    const { raft, store, warn } = this.#setup;
-    this.#appended += Math.max(0, store.bytes - this.#logBytes);
-    this.#logBytes = store.bytes;
-    const rate = raft.now < this.#sample.at + SAMPLE_MS ? null : this.#rateSince(this.#sample);
-    if (rate !== null) this.#sample = { at: raft.now, appended: this.#appended };
+    const { raft, warn } = this.#setup;
+    const rate = this.#sampleRate();
     const slow: NodeId[] = [];
     for (const progress of raft.role === 'leader' ? raft.progress() : []) {
       const { id, lastContact } = progress;
@@ -100,7 +102,7 @@ export class Laggards {
       this.#lags.set(progress, lag);
       this.#measure(progress, lag, isAble(id) && raft.now < lastContact + SILENCE_MS);
       this.#followAttempt(progress, lag);
-      this.#endPause(id, lag, rate);
+      this.#endPause(id, lag);
       if (rate !== null) this.#weighBacklog(progress, lag, rate);
       if (!lag.isSlow || (lag.failures === 0 && !isVoter(raft.configuration, id))) continue;
       slow.push(id);
@@ -112,6 +114,18 @@ export class Laggards {
     }
     this.slow = slow;
     this.#firstIndex = raft.firstIndex;
+  }
+
+  /** Returns the rate of writes in bytes per ms if a sample has ended, and otherwise null. */
+  #sampleRate(): number | null {
+    const { raft, store, checkpoints } = this.#setup;
+    this.#appended += Math.max(0, store.bytes - this.#logBytes);
+    this.#logBytes = store.bytes;
+    // Writers that wait for a snapshot, or stop for a moment, have not calmed down.
+    if (raft.now < this.#sample.at + SAMPLE_MS || checkpoints.isBusy) return null;
+    this.#rate = Math.max(this.#rateSince(this.#sample), this.#rate * RATE_DECAY);
+    this.#sample = { at: raft.now, appended: this.#appended };
+    return this.#rate;
   }
 
   #measure({ match }: Progress, lag: Lag, isUp: boolean): void {
@@ -148,21 +162,21 @@ export class Laggards {
           : `in ${Math.ceil(pause / 1000)} s at the earliest, or when writes slow down`),
     );
     senders.pause(id, pause + MAX_PAUSE_EXTENSION);
-    lag.pause = { until: raft.now + pause, rate: this.#rateSince(lag.attempt) / 2 };
+    const rate = Math.max(IDLE_RATE, this.#rateSince(lag.attempt) / 2);
+    lag.pause = { until: raft.now + pause, rate };
     lag.attempt = null;
   }
 
   /** Just after a compaction, the snapshot is new and the member has the most time until the next. */
-  #endPause(id: NodeId, lag: Lag, rate: number | null): void {
+  #endPause(id: NodeId, lag: Lag): void {
     const { raft, senders, checkpoints } = this.#setup;
     if (lag.pause === null) return;
     const isDue = raft.now >= lag.pause.until && raft.firstIndex > this.#firstIndex;
-    if (lag.failures > 1 && !isDue && (rate === null || rate > lag.pause.rate)) return;
+    if (lag.failures > 1 && !lag.skipsLog && !isDue && this.#rate > lag.pause.rate) return;
     lag.pause = null;
     checkpoints.whenTidy(() => senders.resume(id));
   }
 
-  /** `rate` is that of the latest writes, in bytes per ms. */
   #weighBacklog(progress: Progress, lag: Lag, rate: number): void {
     const { raft, store, keyspace, settings, senders, checkpoints } = this.#setup;
     const position = (lag.isSlow ? this.#positionOf(progress) : undefined) ?? raft.commit;
@@ -170,7 +184,7 @@ export class Laggards {
     const { total = 0, bytes = 0 } = senders.progressOf(progress.id) ?? {};
     const worthwhile = WORTH_A_SNAPSHOT * keyspace.bytes + LITTLE * logLimit(settings);
     lag.skipsLog = backlog > rate * CALM_MS && backlog + Math.max(0, total - bytes) > worthwhile;
-    if (lag.skipsLog && !checkpoints.isBusy && !checkpoints.isFailing) checkpoints.compactAll();
+    if (lag.skipsLog && !checkpoints.isFailing) checkpoints.compactAll();
   }
 
   /** Undefined: the member needs a snapshot, and none is being sent. */

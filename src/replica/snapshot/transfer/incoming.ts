@@ -13,7 +13,7 @@ import { chunkBytes } from './frames.ts';
 import { ReceivedSnapshot } from './received-snapshot.ts';
 
 /** Approximate size of a batch; what arrives meanwhile goes into the next. */
-const BATCH_BYTES: number = 512 * 1024;
+const BATCH_BYTES: number = 1024 * 1024;
 const HIGHEST_GENERATION = 2 ** 32 - 1;
 
 /** What a receiver of snapshots uses of a node's store. */

@@ -4,9 +4,12 @@ import type { StoredMeta } from '../store/meta.ts';
 import { readPiece, recordRange } from '../store/record.ts';
 import { behind, RecordScan } from '../store/record-scan.ts';
 import { chunkBytes } from './frames.ts';
+import { MAX_CHUNK_BYTES } from './send-window.ts';
 
 /** Entries per read of the store. */
 const READ_ENTRIES = 1000;
+/** Chunks per read. A read takes several turns, in each of which a busy leader accepts megabytes of writes. */
+const READ_CHUNKS = 32;
 
 /** A snapshot that can be sent: the one that counts in a store. */
 export interface SnapshotSource {
@@ -45,7 +48,10 @@ export class OutgoingSnapshot {
     const { from, to } = recordRange(this.stored.generation);
     if (after !== null && (after.compare(from) < 0 || after.compare(to) >= 0)) return false;
     const range = { from: after === null ? from : behind(after), to };
-    this.#scan = new RecordScan(this.#view, range, { limit: READ_ENTRIES, maxBytes });
+    this.#scan = new RecordScan(this.#view, range, {
+      limit: READ_ENTRIES,
+      maxBytes: Math.min(READ_CHUNKS * maxBytes, MAX_CHUNK_BYTES),
+    });
     this.#maxBytes = maxBytes;
     this.#ahead = [];
     this.#aheadBytes = 0;

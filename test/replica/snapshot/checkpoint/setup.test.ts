@@ -4,11 +4,10 @@ import { dueReason } from '../../../../src/replica/snapshot/checkpoint/setup.ts'
 function due({ keys = 0, saved = 0, dirtyParts = 0, entries = 200_000, maxDirty = 2 ** 28 }) {
   const setup = {
     settings: { raftLogMaxFileSize: 128e6, raftSnapshotMaxDirty: maxDirty },
-    store: { log: { bytes: 30e6 } },
     keyspace: { size: keys, changes: { dirtyParts } },
     disk: { stored: { meta: { keyspace: { databases: [{ keys: saved }, { keys: 0 }] } } } },
     raft: { self: 1, configuration: { members: [{ id: 1 }] } },
-    bound: { needsSnapshot: false },
+    bound: { needsSnapshot: false, bytes: 30e6, waiting: {} },
   };
   return dueReason(setup, 0, entries);
 }
@@ -27,7 +26,11 @@ t.test('after writers have outpaced a snapshot, the next starts earlier', async 
     const store = { log: { bytes, bytesAfter: () => bytes } };
     const raft = { self: 1, configuration: { members: [{ id: 1 }] } };
     const keyspace = { changes: { dirtyParts: 0 } };
-    return dueReason({ settings, store, raft, keyspace, bound: { isOutpaced } }, 0, 10);
+    return dueReason(
+      { settings, store, raft, keyspace, bound: { bytes, waiting: { isOutpaced } } },
+      0,
+      10,
+    );
   };
   t.same([dueAt(75, false), dueAt(75, true), dueAt(65, true)], [null, 'log size', null]);
 });

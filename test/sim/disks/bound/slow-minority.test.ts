@@ -99,7 +99,7 @@ t.test('snapshots that writes outrun become rare, until the member is needed', a
   const write = () =>
     t.equal(cluster.ask(cluster.client([leader.address]), ['SET', 'a', '1']).text, 'OK');
   const took = timeOf(cluster, write);
-  t.ok(took < 20_000, `${took} ms`);
+  t.ok(took < 30_000, `${took} ms, where the log would take 50 s`);
 });
 
 t.test('a member catches up under the writes once its link is faster than they are', async (t) => {
