@@ -1,5 +1,7 @@
 /** What a start makes of damaged files. It changes none of them. */
+
 import { type Base, type HardState, laterHardState, type Salvage } from '../../../raftlog/index.ts';
+import { assert } from '../../base/assert.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { asLogIndex, asTerm } from '../../base/ids.ts';
 import type { Member } from '../../raft/configuration.ts';
@@ -59,6 +61,8 @@ export function assess(remains: Remains): Restart | string {
   const floor = hasPeers ? floorOf(own, hardState) : loneFloorOf(own, base);
   if (floor === null && isLogSound) return 'No other node has a copy. Restore a backup';
   if (floor === null) return `No other node has a copy. ${RESTORE}`;
+  assert(hasPeers || floor.index >= salvage.end.lastIndex, 'a lone node gives up no entry');
+  assert(hardState.term >= identity.hardState.term, 'a repair forgets no term');
   const levels = [mark?.contentVersion, header?.contentVersion, snapshot?.keyspace.level];
   const contentVersion = Math.max(...levels.map((level) => level ?? FIRST_LEVEL));
   return { clusterId, nodeId, secret, base, hardState, contentVersion, floor };

@@ -1,4 +1,5 @@
 import type { Base, HardState, Log } from '../../../raftlog/index.ts';
+import { assert } from '../../base/assert.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { File, Files } from '../../world/world.ts';
 import { folderOf } from './damaged-files.ts';
@@ -77,6 +78,7 @@ export class MarkFile {
   promise(hardState: HardState): void {
     const { term, vote } = this.#state.hardState;
     if (hardState.term === term && hardState.vote === vote) return;
+    assert(hardState.term >= term, 'the term in the mark never falls');
     this.#state.hardState = hardState;
     this.syncNow();
   }

@@ -1,4 +1,5 @@
 import type { EntryRun } from '../../../raftlog/index.ts';
+import { assert } from '../../base/assert.ts';
 import { asLogIndex, asTerm } from '../../base/ids.ts';
 import type { Position } from '../../raft/setup.ts';
 
@@ -42,10 +43,12 @@ export function planRefill(
     const lowest = Math.max(run.first, own.base + 1);
     let first = Math.max(lowest, Math.min(index, own.last + 1));
     while (first > lowest && own.termAt(first - 1) !== term) first--;
+    assert(own.base < first && first <= index, 'a refill replaces nothing that a snapshot has');
     plan = { kind: 'fetch', span: { first, last: index, term } };
     term = termBefore(own, runs, first, term);
     index = first - 1;
   }
+  assert(plan.kind === 'done' || plan.span.first <= own.last + 1, 'a refill leaves no hole');
   return plan;
 }
 

@@ -1,4 +1,5 @@
 import type { EntryRun, Records, Salvage } from '../../../raftlog/index.ts';
+import { assert } from '../../base/assert.ts';
 import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { asLogIndex, type NodeId } from '../../base/ids.ts';
 import { reaches } from '../../raft/floor.ts';
@@ -125,7 +126,8 @@ export class Refill {
     if (span === null) return;
     const { first, last, term } = span;
     const holders = copies.filter(([, { runs }]) => runs.some((run) => holds(run, first, term)));
-    const from = holders[this.#attempts++ % holders.length]?.[0] ?? raft.self;
+    const from = holders[this.#attempts++ % holders.length]?.[0];
+    assert(from !== undefined, 'only entries of a known copy are fetched');
     const chain = store.chainAt(first - 1);
     this.#wanted = first;
     if (from === raft.self) this.#take(first, this.#read(span, chain));

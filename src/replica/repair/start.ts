@@ -9,7 +9,8 @@ import {
   RaftLogError,
   Salvage,
 } from '../../../raftlog/index.ts';
-import { highest } from '../../raft/floor.ts';
+import { assert } from '../../base/assert.ts';
+import { highest, reaches } from '../../raft/floor.ts';
 import type { Position } from '../../raft/setup.ts';
 import type { Files } from '../../world/world.ts';
 import type { SnapshotMeta } from '../snapshot/store/meta.ts';
@@ -78,6 +79,8 @@ export class RepairingStart {
     if (typeof restart === 'string') throw new Error(`${why}. ${restart}`);
     this.damage ??= why;
     damaged.moveLog(restart.floor);
+    const { floor } = this;
+    assert(floor !== null && reaches(floor, restart.floor), 'an empty log has its floor on disk');
     return createLog({ ...this.#options, ...restart, replace: true });
   }
 

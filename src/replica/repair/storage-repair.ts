@@ -1,4 +1,5 @@
 import type { Log, Salvage } from '../../../raftlog/index.ts';
+import { assert } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/ids.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { UNKNOWN_INDEX } from '../../raft/floor.ts';
@@ -154,6 +155,10 @@ export class StorageRepair {
       closeMark();
       return;
     }
+    assert(
+      this.#isEnding && !this.#discardsSnapshot,
+      'files are given up once, by a node that stops',
+    );
     // The snapshot goes first, since that frees space. Whatever is left after a failure is given up again.
     snapshots.disk.destroy((error) => {
       const isMoved = error === null && this.#attempt(() => findings?.damaged.moveLog(floor));
@@ -290,6 +295,7 @@ export class StorageRepair {
     if (saved < Math.min(through, applied())) checkpoints.ask('snapshot');
     // Entries may be committed only once a follower has this snapshot.
     else if (saved >= through || saved > log.base.index) {
+      assert(saved <= raft.commit, 'only committed entries are purged');
       checkpoints.purge(saved, (failure) => {
         if (failure !== null) return;
         if (saved >= through) this.#purge = null;
@@ -332,6 +338,10 @@ export class StorageRepair {
   }
 
   #repaired(damaged: DamagedFiles): void {
+    assert(
+      Number.isFinite(this.restoredIndex),
+      'a repair ends only when the log is back at its floor',
+    );
     damaged.removeSpaceMark();
     this.problem = null;
     this.repairs++;
