@@ -51,7 +51,7 @@ export class ElectionHold {
     return this.forLeader(error, CHANGE_MS, 'slot-map');
   }
 
-  /** A node that starts knows the feature level only once it has applied its log. Returns null if it knows. */
+  /** A starting node knows the feature level only once it has applied its log. Returns null if it knows. */
   forLevel(): Wait | null {
     const { replica } = this.#host.node;
     if (replica === null || !replica.levels.isBehind(replica.applied)) return null;

@@ -8,7 +8,7 @@ export type Route =
    * do. `close`: the client has hung up.
    */
   | { readonly kind: 'here' | 'follower-read' | 'stale-read' | 'proxy' | 'redirect' | 'close' }
-  /** `bounce`: back to the node that has proxied it. `in-batches`: as a series of this node's own commands. */
+  /** `bounce`: back to the node that has proxied it. `in-batches`: as a series of own commands. */
   | { readonly kind: 'bounce' | 'in-batches' }
   | Wait
   | { readonly kind: 'refuse'; readonly reply: Reply };

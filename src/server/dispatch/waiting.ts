@@ -15,7 +15,7 @@ const CHECK_INTERVAL = 50;
  */
 export class WaitingList {
   readonly #world: Pick<World, 'timers' | 'clock'>;
-  /** Each has its sessions in the order of their arrival. The named file has the condition and the deadline. */
+  /** Each has its sessions in order of arrival. The named file has the condition and the deadline. */
   readonly #queues: Readonly<Record<WaitReason, Set<Session>>> = {
     /** It must follow an unanswered command of its client, such as a blocked one (`router.ts`). */
     'earlier-commands': new Set(),

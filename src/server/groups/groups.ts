@@ -68,6 +68,14 @@ function directoryOf(host: GroupsHost, store: SlotStore): Directory {
   };
 }
 
+function policyFor(
+  host: GroupsHost,
+  { store, calls, links, hints, sessions, crossGroup }: Groups,
+): ForwardingPolicy {
+  const allGroups = allGroupsDestination({ host, store, sessions }, calls);
+  return new ForwardingPolicy(host, { store, links, hints, allGroups, coordinator: crossGroup });
+}
+
 /** This node's part in a cluster of several Raft groups. */
 export class Groups implements LocalGroups {
   readonly #host: GroupsHost;
@@ -139,15 +147,8 @@ export class Groups implements LocalGroups {
     this.links = links;
     this.sessions = new GroupSessions(host, links);
     this.crossGroup = new Coordinator(host, this, this.sessions);
-    const allGroups = allGroupsDestination({ host, store, sessions: this.sessions }, calls);
     this.hints = new RouteHints(host, store, calls);
-    const policy = new ForwardingPolicy(host, {
-      store,
-      links,
-      hints: this.hints,
-      allGroups,
-      coordinator: this.crossGroup,
-    });
+    const policy = policyFor(host, this);
     this.policy = policy;
     this.changes = new ChangeWatch(host, store, links, () => this.#channels.watchedPorts);
     const definitions = new Definitions(host, { store, calls, requests });

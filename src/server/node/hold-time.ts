@@ -30,7 +30,7 @@ function reachesMajority({ raft, peers, self }: Replica): boolean {
   return reached.length > voters.length / 2;
 }
 
-/** Milliseconds for which a command waits for the leader of its slot's group, whose election this node cannot see. */
+/** Milliseconds for which a command waits for its slot's group, whose election this node cannot see. */
 export function groupHoldTime({ raftElectionHold, raftElectionTimeout }: Settings): number {
   return raftElectionHold + ELECTION_GRACE * raftElectionTimeout;
 }

@@ -19,8 +19,8 @@ interface OwnCommandsHost extends OwnSessionHost {
 }
 
 /**
- * Runs this node's own commands as it does a client's: they wait, are proxied, and outlast a failover. The only
- * other way is for a leader to append an entry itself (`replica/appender.ts`), which ends with its term.
+ * Runs this node's own commands as it does a client's: they wait, are proxied, and outlast a failover.
+ * The only other way is for a leader to append an entry itself (`replica/appender.ts`).
  */
 export class OwnCommands {
   readonly #host: OwnCommandsHost;

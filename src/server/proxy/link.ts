@@ -34,8 +34,8 @@ export abstract class Link implements Destination {
   protected abstract notify(type: number, numbers: readonly number[], queue: ClientQueue): void;
 
   /**
-   * A read whose reply is lost cannot be repeated once a later write has run. This node can run it just before
-   * that write instead, but only where its keys can neither be locked nor leave.
+   * A read whose reply is lost cannot be repeated once a later write has run. This node can run it
+   * just before that write instead, but only where its keys can neither be locked nor leave.
    */
   accepts({ queue, isWrite, isBySlot }: ProxiedCommand): boolean {
     return !(isBySlot && isWrite && queue.reads.length > 0) && this.isOpenFor(queue);

@@ -1,7 +1,7 @@
 import type { ModeChoices } from '../../commands/local.ts';
 import type { Settings } from '../../config/settings.ts';
 
-/** How this node serves a connection. It is computed again when a setting or a choice of the client changes. */
+/** How this node serves a connection. It is computed again when a setting or a client's choice changes. */
 export interface ClientMode {
   /** The commands that a follower proxies. It redirects the others. */
   readonly proxies: 'all' | 'reads' | 'keyless';

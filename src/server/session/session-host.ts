@@ -37,7 +37,7 @@ export interface HostOf<Session, PendingReply> {
 
 /** How a session's replies leave: a socket, or a frame to the node that relays for a client. */
 export interface TransportOf<Session> {
-  /** Keeps the command being dispatched, and dispatches nothing behind it. Only the waiting list calls this. */
+  /** Keeps the command being dispatched, and stops those behind it. Only the waiting list calls this. */
   hold(args: Args): void;
   /** Dispatches that command again, and goes on if it need not wait any more. */
   release(): void;

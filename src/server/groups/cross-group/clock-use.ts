@@ -28,7 +28,7 @@ const SHOWS_TIME: ReadonlyMap<string, Test> = new Map([
   ['set', hasAbsoluteDeadline],
 ]);
 
-/** A batch of pipelines gets all its replies from `prepare`, so these writes and those of streams count too. */
+/** A batch gets all its replies from `prepare`, so these writes and those of streams count too. */
 const SETS_DEADLINES: ReadonlySet<string> = new Set(
   'getex msetex increx restore hexpire hpexpire hexpireat hpexpireat hgetex hsetex'.split(' '),
 );

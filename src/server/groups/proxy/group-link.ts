@@ -217,7 +217,7 @@ export class GroupLink extends Link {
       if (pending.isPatient && !pending.session.gone) pending.session.transport.close();
   }
 
-  /** Settles what earlier connections left unanswered. If `isComplete`, a write without an outcome has not run. */
+  /** Settles the unanswered commands. If `isComplete`, a write without an outcome has not run. */
   #recover(isComplete: boolean): void {
     const { proxy } = this.#host;
     const byClient = new Map<ClientQueue, ProxiedCommand[]>();
