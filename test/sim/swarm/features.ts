@@ -69,6 +69,7 @@ import {
 } from './faults/processes.ts';
 import { rollback } from './faults/rollback.ts';
 import { skippedEntries } from './faults/skipped-entries.ts';
+import { SLOW_MINORITIES } from './faults/slow-minority.ts';
 import { smallVolumes } from './faults/volumes.ts';
 import type { Feature } from './feature.ts';
 import { SETTINGS as GENERAL_SETTINGS } from './settings.ts';
@@ -103,6 +104,7 @@ export const ACTIONS: readonly Feature[] = [
 ];
 
 export const FAULTS: readonly Feature[] = [
+  ...SLOW_MINORITIES,
   ...[crash, absence, deadMinority, powerCut, relay, pause, stall, hungGroup, busy],
   ...[partition, isolation, cut, lag, reset, awayAndBack],
   ...[damage, damageAll, rollback, skippedEntries],

@@ -30,7 +30,8 @@ export function hasStandalonePort({ settings }: Pick<Draft, 'settings'>): boolea
   return settings['raft.standalone-port'] !== undefined;
 }
 
-const floods = ({ features }: Draft): boolean => features.includes('flood');
+const floods = ({ features }: Draft): boolean =>
+  features.some((name) => name === 'flood' || name.startsWith('minority-'));
 
 export const SETTINGS: readonly Setting[] = [
   {

@@ -88,6 +88,15 @@ export const EXEMPTIONS: readonly Exemption[] = [
     applies: (trial) => trial.held('outage', 'no-holder') && trial.needed.isInDoubt,
   },
   {
+    name: 'write at a full log',
+    reason: 'A write waits while a member that its group needs is busy making room in a full log.',
+    errors: /^LATE/,
+    applies: (trial) =>
+      trial.needsLog &&
+      trial.end <=
+        trial.run.needs.elapsedWithRoom(trial.needed.groups, trial.start, trial.allowedTime),
+  },
+  {
     name: 'subscriber disconnected',
     reason: 'Only a closed connection tells a subscriber of a gap, and its PING may be under way.',
     errors: /^NO-REPLY (connection closed|ECONNRESET)/,
@@ -271,15 +280,5 @@ export const EXEMPTIONS: readonly Exemption[] = [
       'On the main port a script cannot wait for a key that it has not declared (docs/one-keyspace.md).',
     errors: LOCKED,
     applies: ({ isStandalone, words }) => !isStandalone && SCRIPTS.includes(words[1]),
-  },
-
-  // Known faults. Each entry goes when its fault is fixed.
-  {
-    name: 'held behind others',
-    reason:
-      'A slow link or a full log also delays commands that do not need it, and pipelines cross groups one command at a time.',
-    errors: /^LATE/,
-    applies: ({ run, start, end, allowedTime }) =>
-      end <= run.conditions.elapsed(['lag', 'full-log'], start, allowedTime),
   },
 ];

@@ -1,3 +1,4 @@
+import type { Replica } from '../../../../src/replica/replica.ts';
 import type { LogSpace } from '../../../../src/replica/space/log-space.ts';
 import { SNAPSHOTS_FAIL } from '../../../../src/replica/space/verdict.ts';
 import { rangeAt } from '../../../../src/slots/ranges.ts';
@@ -77,6 +78,8 @@ export class Needs {
       for (const { slot } of group.slots?.state.placement?.rules ?? []) this.#ruleSlots.add(slot);
     }
     this.pollRoom();
+    for (const group of this.#groups)
+      this.#periods.observe(`${group.clusterId} full`, hasFullLog(group));
     const locks = this.locks.poll();
     const known = [
       ...groups,
@@ -107,6 +110,15 @@ export class Needs {
           group !== other && !(canCall(group, other) && knows(other, group)),
         );
     }
+  }
+
+  /** When `needed` ms have passed since `time` in which all these groups had room in their logs. */
+  elapsedWithRoom(groups: readonly Group[], time: number, needed: number): number {
+    return this.#periods.elapsed(
+      groups.map(({ clusterId }) => `${clusterId} full`),
+      time,
+      needed,
+    );
   }
 
   of(commands: readonly Words[], { node, start, end, isStandalone }: Result): Needed {
@@ -180,6 +192,21 @@ export function canCall(group: Group, other: Group): boolean {
     knows(group, other) &&
     group.slots.group(other.id).nodes.some(({ host }) => hosts.includes(host))
   );
+}
+
+/** A leader that holds writes without being at work on its own files waits for somebody else, wrongly. */
+export function hasFullLog(group: Group): boolean {
+  const makesRoom = ({ snapshots: { bound, checkpoints, reserve } }: Replica): boolean =>
+    bound.holdsWrites &&
+    (checkpoints.isBusy || checkpoints.isCompacting || checkpoints.isFailing || reserve.isDraining);
+  return group.members.some(makesRoom) || awaitsFollower(group);
+}
+
+/** No majority can commit without a member that delays appends until its log has room. */
+function awaitsFollower({ members, voters }: Group): boolean {
+  const running = members.filter(({ self }) => voters.some(({ id }) => id === self));
+  const full = running.filter(({ snapshots }) => snapshots.appends.count > 0);
+  return full.length > 0 && 2 * (running.length - full.length) <= voters.length;
 }
 
 /** Whether a leader refuses writes because of the disk reserve, or of failing snapshots. */

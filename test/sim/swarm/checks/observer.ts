@@ -11,7 +11,7 @@ import { POLL } from '../periods.ts';
 import type { Run } from '../run.ts';
 import { levelOf } from '../settings.ts';
 import { checkUnsharded } from './holders.ts';
-import { canCall, hasShortage, isNearlyFull, knows } from './needs.ts';
+import { canCall, hasFullLog, hasShortage, isNearlyFull, knows } from './needs.ts';
 
 /** Looks at the true state of the cluster: for conditions, for what is unhealthy, and for exits. */
 export class Observer {
@@ -150,10 +150,7 @@ export class Observer {
     conditions.observe('full-ledger', groups.some(hasFullLedger));
     conditions.observe('clock-wait', conditions.held(['wrong-clock'], 0) && awaitsClock(groups));
     conditions.observe('memory', nodes.some(isNearlyFull));
-    conditions.observe(
-      'full-log',
-      replicas.some(({ snapshots }) => snapshots.bound.holdsWrites) || groups.some(awaitsFollower),
-    );
+    conditions.observe('full-log', groups.some(hasFullLog));
     // A load outlasts its group's processes, and may be aborted between their start and the next look.
     conditions.observe(
       'load',
@@ -186,13 +183,6 @@ function hasStrangers({ groups, lostGroups }: Fleet): boolean {
       lostGroups.some((lost) => knows(group, lost)) ||
       groups.some((other) => other !== group && !canCall(group, other)),
   );
-}
-
-/** No majority can commit without a member that delays appends until its log has room. */
-function awaitsFollower({ members, voters }: Group): boolean {
-  const running = members.filter(({ self }) => voters.some(({ id }) => id === self));
-  const full = running.filter(({ snapshots }) => snapshots.appends.count > 0);
-  return full.length > 0 && 2 * (running.length - full.length) <= voters.length;
 }
 
 /** The manual allows for it. A move's pieces are large entries. */

@@ -54,6 +54,13 @@ export class Trial {
     return [...(this.context.earlier ?? []), this.words];
   }
 
+  /** Whether it writes, or may wait for a write: one before it, or one that ends a lock or a move. */
+  get needsLog(): boolean {
+    const isRead = ([name]: Words): boolean =>
+      this.node.server?.table.get(name.toLowerCase())?.flags.includes('readonly') === true;
+    return this.run.fleet.groups.length > 1 || !this.commands.every(isRead);
+  }
+
   get limits(): SmallLimits {
     return this.run.scenario.limits ?? {};
   }
