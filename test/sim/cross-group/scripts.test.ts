@@ -126,3 +126,10 @@ t.test('a script may take longer than the timeout of a command', async (t) => {
   }
   t.equal(client.call('EVAL', CHASE, 0, IDS[0]), 2 * COUNT);
 });
+
+t.test('at feature level 3, a script that adds up numbers still takes few runs', async (t) => {
+  Object.assign(LIMITS, { reruns: 10 });
+  const old = threeGroups(1, [1, 1, 1], ['--raft.max-feature-level', '3']).connect();
+  old.call('MSET', ...IDS.flatMap((id) => [id, 2]));
+  t.equal(old.call('EVAL', sum('ARGV', "redis.call('GET', k)"), 0, ...IDS), 2 * COUNT);
+});
