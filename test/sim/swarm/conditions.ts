@@ -5,7 +5,7 @@ import { Periods } from './periods.ts';
  *
  * - `outage`: a leader, a majority or a link may be missing. By itself this excuses no error of a client:
  *   `checks/availability.ts` must also find that the command was affected.
- * - `lag`: messages take long. That excuses no late reply.
+ * - `lag`: messages take long. By itself this excuses no late reply.
  * - `full-disk`, `slow-disk`, `memory`: a node lacks space, or waits for its disk.
  * - `full-log`: writes wait while a leader, or a member that it needs, makes room in its log.
  * - `full-ledger`: a group has as many locks or decisions of transactions as it may.

@@ -39,6 +39,7 @@ export class Availability {
   readonly #failovers: Periods;
   readonly #impaired: Node[] = [];
   readonly #slow: Node[] = [];
+  readonly #distant: Node[] = [];
   readonly #lives: Map<Node, number> = new Map();
   readonly #terms: Map<Group, number | undefined> = new Map();
   readonly #elections: Map<Group, { readonly among: string; readonly since: number }> = new Map();
@@ -61,6 +62,21 @@ export class Availability {
   /** These nodes work, but make commands wait. That time counts like a failover of their groups. */
   slowDown(nodes: readonly Node[]): () => void {
     return this.#list(nodes, this.#slow);
+  }
+
+  /** Messages to this node take long, until the returned function is called. */
+  delay(node: Node): () => void {
+    this.#distant.push(node);
+    return () => this.#distant.splice(this.#distant.indexOf(node), 1);
+  }
+
+  /** For how many ms of the span its own node was delayed, or a node that one of the groups needed. */
+  delayedTime(groups: readonly Group[], { node, start, end }: Span): number {
+    return this.#down.time(
+      groups.map((group) => `distant ${pathOf(node, group)}`),
+      start,
+      end,
+    );
   }
 
   #list(nodes: readonly Node[], list: Node[]): () => void {
@@ -185,19 +201,22 @@ export class Availability {
     const term = leader?.replica?.raft.term;
     const isSteady = leader !== undefined && term === this.#terms.get(group);
     this.#terms.set(group, term);
-    const slow = this.#slow.flatMap(({ members }) => members);
-    const isSlow =
-      slow.some(({ clusterId }) => clusterId === group.clusterId) &&
+    const needs = (some: readonly Node[]): boolean =>
+      some
+        .flatMap(({ members }) => members)
+        .some(({ clusterId }) => clusterId === group.clusterId) &&
       this.#quorumOf(
         group,
-        nodes.filter((node) => this.#works(node) && !this.#slow.includes(node)),
+        nodes.filter((node) => this.#works(node) && !some.includes(node)),
       ).leader === undefined;
+    const [isSlow, isDistant] = [needs(this.#slow), needs(this.#distant)];
     const targets = leader === undefined ? candidates : [leader];
     for (const node of nodes) {
       const path = pathOf(node, group);
       const isInReach = targets.length > 0 && targets.every((one) => this.#areLinked(node, one));
       this.#failovers.observe(path, !isInReach || !isSteady || this.#down.isObserved(node.name));
       this.#failovers.observe(`slow ${path}`, isSlow || this.#slow.includes(node));
+      this.#down.observe(`distant ${path}`, isDistant || this.#distant.includes(node));
       if (!isInReach || isSteady) this.#down.observe(path, !isInReach);
     }
   }

@@ -88,6 +88,16 @@ export const EXEMPTIONS: readonly Exemption[] = [
     applies: (trial) => trial.held('outage', 'no-holder') && trial.needed.isInDoubt,
   },
   {
+    name: 'locks over a slow link',
+    reason:
+      "Transactions on one slot take turns, and each needs round trips to the client's node and to a majority.",
+    errors: /^LATE/,
+    applies: (trial) =>
+      trial.run.fleet.groups.length > 1 &&
+      trial.end - trial.start <=
+        trial.allowedTime + trial.run.availability.delayedTime(trial.needed.groups, trial),
+  },
+  {
     name: 'write at a full log',
     reason: 'A write waits while a member that its group needs is busy making room in a full log.',
     errors: /^LATE/,

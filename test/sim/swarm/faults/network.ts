@@ -157,7 +157,9 @@ export const lag: Feature = {
     const { latency } = simulation.network.options;
     for (const { name } of others)
       simulation.network.setLatency(name, node.name, { ...latency, minimum });
+    const end = run.availability.delay(node);
     await run.conditions.during('lag', () => run.hold(10_000));
+    end();
     for (const { name } of others) simulation.network.setLatency(name, node.name, latency);
   },
 };
