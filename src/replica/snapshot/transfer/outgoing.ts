@@ -8,7 +8,7 @@ import { MAX_CHUNK_BYTES } from './send-window.ts';
 
 /** Entries per read of the store. */
 const READ_ENTRIES = 1000;
-/** Chunks per read. A read takes several turns, in each of which a busy leader accepts megabytes of writes. */
+/** Chunks per read. A read takes several turns, and in each a busy leader accepts megabytes of writes. */
 const READ_CHUNKS = 32;
 
 /** A snapshot that can be sent: the one that counts in a store. */
