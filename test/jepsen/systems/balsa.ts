@@ -59,6 +59,8 @@ export class Balsa implements System {
       ...['--dir', path.join(this.#options.folder, host.name)],
       ...['--raft.addr', `${host.address}:${host.port}`],
       ...(isStandalone ? ['--raft.standalone-port', String(host.standalonePort)] : []),
+      // The keys of scripts must stay in several groups, or no transaction would cross them.
+      ...(isStandalone ? ['--raft.auto-placement', 'no'] : []),
       ...['--raft.follower-proxy', relays ? 'yes' : 'no', ...words],
     ];
     const start =
