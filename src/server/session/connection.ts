@@ -338,6 +338,10 @@ export class Connection implements Transport, SocketEvents {
       // If it finds what it wants at once, later commands run as well, as in Redis.
       this.#waits = true;
       this.#host.endBlocked(session);
+    } else if (session.waiter?.wait.reason === 'pause') {
+      // As in Redis, the command of a client that has given up during a pause does not run afterwards.
+      this.#held = null;
+      session.closeAfterReply();
     } else if (!this.#waits) this.#process();
   }
 

@@ -113,3 +113,13 @@ t.test('CLIENT LIST says what clients wait for', async (t) => {
   pass(100);
   t.same(reasons(), ['waiting=pause', 'waiting=proxy']);
 });
+
+t.test('the write of a client that hangs up during a pause never runs', async (t) => {
+  const { leader, connect, reader, pass } = paused(8);
+  const client = connect(leader);
+  client.send('INCR', 'n');
+  pass(100);
+  client.close();
+  pass(5000);
+  t.equal(reader.call('GET', 'n'), '0');
+});
