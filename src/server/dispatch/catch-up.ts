@@ -58,7 +58,7 @@ export class CatchUp {
 }
 
 function observesWrites(command: LocalCommand): boolean {
-  return awaitsEarlier(command) || command.group === 'pubsub' || command === clientTracking;
+  return awaitsEarlier(command) || command === clientTracking;
 }
 
 /** It is with the leader, and this node has not applied its entry. */

@@ -1,5 +1,6 @@
 import type { Command } from '../../commands/command.ts';
 import { refuseStranger } from '../../commands/connection/auth.ts';
+import { clientPause } from '../../commands/connection/client-pause.ts';
 import { OUTCOME } from '../../commands/cross-group/format.ts';
 import { NO_REPLICAS } from '../../commands/policy/stored.ts';
 import { forBookkeeping } from '../../replica/space/verdict.ts';
@@ -167,10 +168,10 @@ function canBeServed(
 }
 
 /**
- * INFO, CONFIG, MIGRATE and their kin must see, and must not affect, what precedes them in a pipeline.
+ * INFO, MIGRATE, SUBSCRIBE and their kin must see, and must not affect, what precedes them in a pipeline.
  * SHUTDOWN, which has `no_multi`, must work even after a command that is stuck.
  */
-export function awaitsEarlier({ group, flags }: Command): boolean {
-  if (flags.includes('write')) return true;
+export function awaitsEarlier({ name, group, flags }: Command): boolean {
+  if (flags.includes('write') || group === 'pubsub' || name === clientPause.name) return true;
   return group === 'server' && !flags.includes('fast') && !flags.includes('no_multi');
 }
