@@ -1,5 +1,6 @@
 import type { Logger } from '../../base/logger.ts';
 import type { DataCommand, LocalCommand, Stopwatch } from '../../commands/command.ts';
+import { decodeHead, isPart } from '../../commands/cross-group/format.ts';
 import { exists } from '../../commands/keys/exists.ts';
 import type { LocalObserver, TimesOfCommand } from '../../commands/observer.ts';
 import { unwrapped } from '../../commands/transactions/wrappers.ts';
@@ -293,6 +294,10 @@ export class Observer implements Stopwatch, LocalObserver {
       );
     if (transaction !== null && inside.length > 0) return;
     const words = transaction ? transactionOf(transaction) : shortened(withoutSecrets(args));
+    const head = isPart(args.string(0)) ? decodeHead(args.string(1)) : null;
+    // A ping is no client's command, and a batch is no client's transaction.
+    if (head?.call === 'read' && words.length === 1) return;
+    if (head?.isBatch === true) words[0] = 'PIPELINE';
     this.#logSlow(words, this.#microseconds, session);
   }
 

@@ -93,6 +93,38 @@ t.test('a client that caches hears of changes to what a batch has read', async (
   t.same([...new Set(cache.pushes.flatMap(([, names]) => names))].sort(), keys('cached').sort());
 });
 
+t.test('CLIENT PAUSE does not overtake the writes before it', async (t) => {
+  const other = connect();
+  other.sendAll([...each('INCR', 'paused'), ['CLIENT', 'PAUSE', 1000, 'WRITE']]);
+  s.pass(500);
+  t.same(other.heard, [...Array(12).fill(1), 'OK']);
+  s.pass(600);
+});
+
+t.test('SUBSCRIBE does not overtake a message before it', async (t) => {
+  const other = connect();
+  other.sendAll([...each('INCR', 'n'), ['PUBLISH', 'news', 1], ['SUBSCRIBE', 'news']]);
+  s.pass(300);
+  t.same(other.heard.slice(12), [0, ['subscribe', 'news', 1]]);
+});
+
+t.test('the reads of a batch that writes obey CLIENT NO-TOUCH', async (t) => {
+  const other = connect();
+  other.pipeline(each('SET', 'idle', 1));
+  s.pass(5000);
+  other.pipeline([['CLIENT', 'NO-TOUCH', 'ON'], ...each('GET', 'idle'), ...each('INCR', 'n')]);
+  t.ok(keys('idle').every((key) => other.call('OBJECT', 'IDLETIME', key) >= 4));
+});
+
+t.test('the slow log does not call a batch a transaction', async (t) => {
+  s.must(s.leader(1), 'CONFIG', 'SET', 'slowlog-log-slower-than', 0);
+  s.pass(500);
+  client.pipeline(each('INCR', 'slow'));
+  const names = s.must(s.leader(1), 'SLOWLOG', 'GET', 100).map((entry) => String(entry[3][0]));
+  t.same([names.includes('PIPELINE'), names.includes('EXEC')], [true, false]);
+  s.must(s.leader(1), 'CONFIG', 'SET', 'slowlog-log-slower-than', 10_000);
+});
+
 t.test('a group that dies under a batch fails only its own commands', async (t) => {
   client.pipeline(each('INCR', 'last'));
   s.leader(2).crash('power');

@@ -2,6 +2,7 @@ import { assert } from '../../../base/assert.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
 import { isExec } from '../../observe/carried.ts';
 import type { ProxiedCommand } from '../../proxy/client-queue.ts';
+import { NO_TOUCH } from '../../session/observation.ts';
 import type { JobParts } from '../cross-group/job.ts';
 import { ABORTED, type Result } from '../cross-group/result.ts';
 import { Transaction } from '../cross-group/transaction.ts';
@@ -53,8 +54,8 @@ export class Batch {
   run(isPersistent: boolean, done: (result: Result) => void): void {
     const { caller } = this.#parts;
     const { pending } = this.#first.commands[0] as ProxiedCommand;
-    // A commit renews the tracking of keys, which must be in place before the client caches them.
-    if (pending.session.tracking === null)
+    // A commit runs the reads too, so it needs the modes of a client that tracks keys or must not touch them.
+    if (pending.session.tracking === null && (pending.observation & NO_TOUCH) === 0)
       this.#transaction.detach = (rest) => caller.run(rest, 'node', () => {});
     const steps =
       this.#first.isWrite || isPersistent
