@@ -1,6 +1,5 @@
 import type { Command } from '../../commands/command.ts';
 import { refuseStranger } from '../../commands/connection/auth.ts';
-import { clientPause } from '../../commands/connection/client-pause.ts';
 import { OUTCOME } from '../../commands/cross-group/format.ts';
 import { NO_REPLICAS } from '../../commands/policy/stored.ts';
 import { forBookkeeping } from '../../replica/space/verdict.ts';
@@ -10,6 +9,12 @@ import { MAX_CLIENTS, MEMORY_FULL, NOAUTH } from '../errors.ts';
 import type { Session } from '../session/session.ts';
 
 const CLUSTER_DISABLED = new ErrorReply('ERR This instance has cluster support disabled');
+
+const AFFECT_CLIENTS: ReadonlySet<string> = new Set([
+  'client|pause',
+  'client|unblock',
+  'client|kill',
+]);
 
 /** What gates may know besides the command and its session. */
 export interface GateFacts {
@@ -172,6 +177,6 @@ function canBeServed(
  * SHUTDOWN, which has `no_multi`, must work even after a command that is stuck.
  */
 export function awaitsEarlier({ name, group, flags }: Command): boolean {
-  if (flags.includes('write') || group === 'pubsub' || name === clientPause.name) return true;
+  if (flags.includes('write') || group === 'pubsub' || AFFECT_CLIENTS.has(name)) return true;
   return group === 'server' && !flags.includes('fast') && !flags.includes('no_multi');
 }

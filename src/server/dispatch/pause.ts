@@ -46,8 +46,8 @@ export class Pause implements LocalPause {
   }
 
   /**
-   * A pause that begins within `run` lets commands from other nodes pass. A proxied command times out while
-   * it waits, so a pause of all nodes first stops clients where they are connected.
+   * A pause that begins within `run` lets commands from other nodes pass. A pause of all nodes first stops
+   * clients where they are connected, so that the commands under way can end.
    */
   sparingProxied<T>(run: () => T): T {
     this.#isSparing = true;

@@ -289,6 +289,9 @@ export class ProxyClient implements LinkEvents {
     this.#settle(command);
     if (status === NOT_LEADING || status === NOT_RUN) {
       if (status === NOT_RUN && link.isToOwnGroup) command.refusedAt = applied;
+      // The leader has kept it for long, as in a pause, so it is not one of a series of quick refusals.
+      const heldFor = this.#host.now() - command.sentAt;
+      if (heldFor > this.#host.settings.raftProxyResponseTimeout / 2) queue.refusals = 0;
       if (!queue.isRefused) this.#backOff(queue);
       // A new election has its own hold time, but repeated refusals of one leader share a deadline.
       if (status === NOT_LEADING || !command.wasRefused || queue.refusals <= 1)

@@ -29,6 +29,7 @@ export class ProxyLinks {
     this.#host = host;
     host.events.memberTick.add((replica) => {
       for (const link of this.#links.keys()) link.acknowledge();
+      for (const link of this.#links.keys()) link.returnPaused();
       if (replica.isLeader) for (const link of this.#links.keys()) link.interruptIfSilent(replica);
       this.#closeSilent(replica);
       this.#tellClocks(host.now());

@@ -46,7 +46,7 @@ export interface ProxyServerHost {
   readonly applied: LogIndex;
   now(): MonotonicMs;
   readonly node: { readonly replica: Replica | null };
-  readonly waiting: { remove(session: Session): void };
+  readonly waiting: { remove(session: Session): void; count(reason: 'pause'): number };
   readonly statistics: { proxiedCommands: number };
 }
 
@@ -81,6 +81,8 @@ interface Arrival {
 
 /** What a command in a backlog takes besides its body. */
 const ARRIVAL_BYTES = 300;
+/** The share of its time after which a paused command goes back to its node. */
+const PAUSED_SHARE = 0.6;
 const MALFORMED = new ErrorReply('ERR malformed command from a proxy');
 
 /** Beyond this backlog, events other than invalidations are dropped. */
@@ -115,6 +117,7 @@ export class ProxiedClient implements Transport, RemoteClient {
   #attempt = 0;
   #term: Term = NO_TERM;
   #deadline = 0;
+  #receivedAt = 0;
   /** A command of this attempt was refused, so all later ones are. */
   #refusedAttempt = 0;
 
@@ -231,6 +234,7 @@ export class ProxiedClient implements Transport, RemoteClient {
     this.#attempt = attempt;
     this.#term = term;
     this.#deadline = deadline;
+    this.#receivedAt = this.#host.now();
     if (attempt !== this.#refusedAttempt && !isLate && this.#isWelcome()) {
       this.#requests.push(request);
       this.#arrivals.push(this.#host.applied);
@@ -275,6 +279,14 @@ export class ProxiedClient implements Transport, RemoteClient {
   withdrawLast(): void {
     if (this.#backlog.length > 0) this.refuseBacklog();
     else if (this.#held !== null) this.#withdrawHeld();
+  }
+
+  /** A pause may outlast the command's deadline. It is sent again with a new one, and so does not time out. */
+  returnIfPausedLong(): void {
+    const waited = this.#host.now() - this.#receivedAt;
+    const isLong = waited > PAUSED_SHARE * (this.#deadline - this.#receivedAt);
+    if (isLong && this.#held !== null && this.session.waiter?.wait.reason === 'pause')
+      this.#withdrawHeld();
   }
 
   #withdrawHeld(): void {

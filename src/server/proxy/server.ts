@@ -119,6 +119,11 @@ export class ProxyServer implements ProxyLink {
     this.socket.write(frameHead(FRAME_ALIVE, NO_HEADER, 0));
   }
 
+  returnPaused(): void {
+    if (this.#host.waiting.count('pause') > 0)
+      for (const client of this.#clients.values()) client.returnIfPausedLong();
+  }
+
   #process(): void {
     while (!this.isClosed) {
       const frame = this.#reader.next();

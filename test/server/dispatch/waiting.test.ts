@@ -51,19 +51,48 @@ t.test('a blocking command behind a held one can be unblocked', async (t) => {
   t.same([writer.next(), writer.next()], [1, null]);
 });
 
+t.test('proxied writes outlast a pause that is longer than their timeout', async (t) => {
+  const { writer, operator, pass } = paused(4);
+  operator.call('CLIENT', 'PAUSE', 30_000, 'WRITE');
+  for (let i = 0; i < 3; i++) writer.send('INCR', 'n');
+  pass(29_900);
+  t.same(writer.heard, []);
+  pass(200);
+  t.same(writer.heard, [1, 2, 3]);
+});
+
 t.test(
   'a client whose held write has timed out reads at once, and the write never runs',
   async (t) => {
-    const { writer, operator, pass } = paused(4);
-    operator.call('CLIENT', 'PAUSE', 30_000, 'WRITE');
+    const { leader, followers, connect, pass } = group(9);
+    const writer = connect(followers[0]);
+    const { backpressure } = leader.server;
+    backpressure.awaitsIndexes = true;
     t.match(writer.call('INCR', 'n'), /^-TIMEOUT/);
     writer.send('GET', 'n');
     pass(10);
-    t.same(writer.heard.splice(0), ['0']);
-    operator.call('CLIENT', 'UNPAUSE');
+    t.same(writer.heard.splice(0), [null]);
+    backpressure.awaitsIndexes = false;
+    leader.server.node.replica.turns.request();
     t.equal(writer.call('INCR', 'n'), 1);
   },
 );
+
+t.test('CLIENT UNBLOCK does not overtake a push before it', async (t) => {
+  const { writer, reader, operator, pass } = paused(10);
+  operator.call('CLIENT', 'UNPAUSE');
+  const id = reader.call('CLIENT', 'ID');
+  reader.send('BLPOP', 'list', 0);
+  pass(100);
+  t.same(
+    writer.pipeline([
+      ['RPUSH', 'list', 'x'],
+      ['CLIENT', 'UNBLOCK', id],
+    ]),
+    [1, 0],
+  );
+  t.same(reader.next(), ['list', 'x']);
+});
 
 t.test(
   'held writes go on in the order of their arrival, without those of closed clients',
