@@ -165,3 +165,20 @@ t.test(
     t.equal(client.call('DBSIZE'), 42);
   },
 );
+
+t.test('a rule takes no keys whose names only begin alike, and one key needs none', async (t) => {
+  const { s, client, repeat, prefixes } = cluster();
+  repeat(() => ['EVAL', "return redis.call('GET', 'a')", 0]);
+  t.same(prefixes(), []);
+  client.call('RPUSH', 'order', ...[1, 2, 3, 4, 5, 6].map((id) => `order:${id}`));
+  repeat(() => [
+    'EVAL',
+    "return redis.call('MGET', unpack(redis.call('LRANGE', KEYS[1], 0, -1)))",
+    1,
+    'order',
+  ]);
+  t.same(prefixes(), ['order:']);
+  const slotOf = (key) => s.view(s.leader(0)).slotOf(0, key);
+  t.equal(slotOf('order:1'), slotOf('order'));
+  t.not(slotOf('orders:1'), slotOf('order'));
+});

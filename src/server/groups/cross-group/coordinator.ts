@@ -180,7 +180,9 @@ export class Coordinator implements Cluster, Destination {
     else {
       this.counters[pending.command.kind === 'read' ? 'reads' : 'writes']++;
       const isScript = work.operations.some(({ command }) => command.runsOthers === true);
-      this.#others.suggestions.note(plan.keys.concat(found), isScript);
+      const keys = plan.keys.concat(found);
+      // A script without declared keys runs in this node's group, even if all its keys are in one other.
+      this.#others.suggestions.note(keys, isScript && new Set(keys.map(plan.ownerOf)).size > 1);
     }
     host.pubsub.tracking.hasReadElsewhere(pending, host.table, body);
     // This node counts the steps that it runs itself.

@@ -105,7 +105,7 @@ export class AutoPlacement {
   }
 
   /** Returns the slot of the new rule, or why there is none. */
-  *#place(view: SlotView, { prefix, db }: Candidate): Steps<number | string> {
+  *#place(view: SlotView, { prefix, db, index }: Candidate): Steps<number | string> {
     const cluster = this.#parts.crossGroup;
     const groups = yield* surveyGroups(cluster);
     if (groups === null) return NOT_ALL_GROUPS;
@@ -124,7 +124,12 @@ export class AutoPlacement {
     const memory = this.#host.facts.evictor.limit || Number.POSITIVE_INFINITY;
     const maxBytes = Math.floor(SIZE_SHARE * Math.min(LIMITS.lentBytes, memory));
     if (bytes > maxBytes) return `the keys take ${bytes} bytes, and the limit is ${maxBytes}`;
-    const slot = slotFor(view, groups, prefix);
+    const slot = slotFor(
+      view,
+      groups,
+      prefix,
+      index === undefined ? undefined : view.slotOf(db, index),
+    );
     if (slot === undefined) return 'each slot of the emptiest group already has a rule';
     const kept = (view.state.placement?.rules ?? []).filter(
       (rule) =>
@@ -203,11 +208,12 @@ function keysIn(keyspace: Keyspace, slot: number): number {
     .reduce((sum, db) => sum + (db.size === 0 ? 0 : db.slotKeys.count(slot)), 0);
 }
 
-/** Returns a slot without a rule, in the group with the fewest rules, and among those the fewest keys. */
+/** Returns a slot without a rule: in the group of `near`, or else that with the fewest rules, then keys. */
 function slotFor(
   view: SlotView,
   groups: readonly GroupSurvey[],
   prefix: string,
+  near: number | undefined,
 ): number | undefined {
   const taken = (view.state.placement?.rules ?? []).map(({ slot }) => slot);
   const rulesOf = ({ group }: GroupSurvey): number =>
@@ -216,10 +222,11 @@ function slotFor(
   const [best] = groups
     .filter(({ group }) => holders.includes(group))
     .sort((a, b) => rulesOf(a) - rulesOf(b) || a.keys - b.keys);
-  const first = slotOfKey(prefix);
+  const group = near === undefined ? best?.group : view.holder(near);
+  const first = near ?? slotOfKey(prefix);
   for (let i = 0; i < SLOTS; i++) {
     const slot = (first + i) % SLOTS;
-    if (view.holder(slot) === best?.group && !taken.includes(slot)) return slot;
+    if (view.holder(slot) === group && !taken.includes(slot)) return slot;
   }
   return undefined;
 }

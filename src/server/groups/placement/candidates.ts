@@ -18,6 +18,8 @@ const MAX_RETRY = 3_600_000;
 export interface Candidate {
   readonly prefix: string;
   readonly db: number;
+  /** The scripts also use this key, which is the prefix without its colon. */
+  index?: string;
 }
 
 interface Tally extends Candidate {
@@ -51,6 +53,8 @@ export class Candidates {
     tally.score = Math.max(0, tally.score + (repeats ? 1 : -1));
     tally.recent = [...new Set([...names, ...tally.recent])].slice(0, RECENT_KEYS);
     tally.seenAt = now;
+    const stem = prefix.slice(0, -1);
+    if (keys.some(({ key }) => key === stem)) tally.index = stem;
   }
 
   /**
@@ -87,18 +91,14 @@ export class Candidates {
   }
 }
 
-/**
- * Returns the longest common prefix that ends in a colon, or is one of the keys. A hash tag rules out
- * any.
- */
+/** Returns the longest prefix that ends in a colon, which one key may lack. A hash tag rules out any. */
 function sharedPrefix(keys: readonly string[]): string {
   if (keys.some((key) => hashedPart(key) !== key)) return '';
   const words = copyOf(keys[0] ?? '', MAX_PREFIX_BYTES - 1).split(':');
   for (; words.length > 0; words.pop()) {
     const stem = words.join(':');
     const prefix = `${stem}:`;
-    if (keys.every((key) => key === stem || key.startsWith(prefix)))
-      return keys.includes(stem) ? stem : prefix;
+    if (keys.every((key) => key === stem || key.startsWith(prefix))) return prefix;
   }
   return '';
 }
