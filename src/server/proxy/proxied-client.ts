@@ -281,7 +281,7 @@ export class ProxiedClient implements Transport, RemoteClient {
     else if (this.#held !== null) this.#withdrawHeld();
   }
 
-  /** A pause may outlast the command's deadline. It is sent again with a new one, and so does not time out. */
+  /** A pause may outlast the command's deadline. Its node sends it again with a new one. */
   returnIfPausedLong(): void {
     const waited = this.#host.now() - this.#receivedAt;
     const isLong = waited > PAUSED_SHARE * (this.#deadline - this.#receivedAt);
