@@ -1,3 +1,4 @@
+import { brokenLinks } from '../../status/links.ts';
 import { DONE } from '../tools.ts';
 import { requireOneCluster, seedAmong, settled, surveyWith, type Wishes } from './actions.ts';
 import { absentMembers, askGiven, enlist, planRepairs, teamText } from './enlist.ts';
@@ -6,7 +7,7 @@ import { findMoved } from './moved.ts';
 import type { Nodes } from './nodes.ts';
 import { spreadMembers } from './spread.ts';
 import { showStatus } from './status.ts';
-import { type Cluster, failedJoins, serversOf } from './survey.ts';
+import { type Cluster, failedJoins, type Group, serversOf } from './survey.ts';
 import { placeWitnesses, replaceWitness, witnessesAmong } from './witnesses.ts';
 
 /** Milliseconds for an election, and for members to become ready. */
@@ -64,6 +65,12 @@ export async function repair(
   return showStatus(tools, cluster, false, await failedJoins(nodes, cluster));
 }
 
+/** A follower connects to a new witness a moment after its leader has. */
+function isLinked(group: Group): boolean {
+  const reports = serversOf(group).map(({ status }) => status);
+  return !group.leader || brokenLinks(group.leader.status, reports).length === 0;
+}
+
 /** The cluster, once all that answers is ready, or has had time to be. */
 async function ready(nodes: Nodes, first: Cluster): Promise<Cluster> {
   const end = nodes.now + READY_MS;
@@ -74,7 +81,7 @@ async function ready(nodes: Nodes, first: Cluster): Promise<Cluster> {
         ({ status: { notReady, raft } }) =>
           notReady === null && raft.leaderId !== null && raft.members.every(({ voting }) => voting),
       );
-    if (isReady || nodes.now >= end) return cluster;
+    if ((isReady && cluster.groups.every(isLinked)) || nodes.now >= end) return cluster;
     await nodes.pause();
   }
 }
