@@ -131,8 +131,9 @@ t.test('a node that has applied the entry is outvoted', async (t) => {
   const s = new Stricken(t).poisoned();
   const [sound, ...others] = s.cluster.nodes as [SimNode, ...SimNode[]];
   s.sound.add(sound);
+  s.start('');
+  t.equal(replicaOf(sound).keyspace.size, 2, 'it has applied the entry');
   s.start(s.advice, others);
-  s.start('', [sound]);
   t.same([s.repairs, s.agrees(), s.ask(['GET', 'poison'])], [[1, 0, 0], true, [null]]);
 });
 

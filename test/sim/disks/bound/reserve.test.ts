@@ -43,12 +43,13 @@ for (const [name, first] of [
     const cluster = onVolumes([first, SMALL, SMALL + 250_000]);
     const { keys, last } = fill(cluster);
     t.equal(last, DISK_LOW.text);
+    // A follower with a late sync may have needed a snapshot, because writers do not wait for it.
+    const snapshots = () => cluster.nodes.map((node) => memberOf(node).snapshots.received);
+    const before = snapshots();
+    t.ok(cluster.isConverged, 'no member is left behind');
     t.equal(ask(cluster, 'DEL', ...keys.slice(0, 30)), '30');
     t.ok(recovers(cluster));
-    t.same(
-      cluster.nodes.map((node) => memberOf(node).snapshots.received),
-      [0, 0, 0],
-    );
+    t.same(snapshots(), before);
   });
 }
 
