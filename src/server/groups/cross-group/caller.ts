@@ -9,6 +9,7 @@ import {
   PART_WRITE,
   type PartHead,
 } from '../../../commands/cross-group/format.ts';
+import { Args } from '../../../resp/args.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import type { Call, Status } from '../../../slots/commit/calls.ts';
@@ -205,28 +206,42 @@ function outcomeWords(call: Exclude<Call<GroupPart>, PartCall>, principal: Princ
 function partWords(
   call: PartCall,
   { protocol, isChained, isTimed }: Required<Pick<PartHead, 'protocol' | 'isChained' | 'isTimed'>>,
-): Word[] {
+): (Word | Args)[] {
   const { timing } = call;
   const { isShared, terms, watches, steps, values = '', timeout = 0 } = call.part;
+  const isBatch = call.part.isBatch === true;
   let head: PartHead;
   if (call.kind === 'read') {
     const since = call.since === ANY_INDEX ? undefined : call.since;
-    head = { call: 'read', id: '', mayWait: true, isShared, since, isTimed };
+    head = { call: 'read', id: '', mayWait: true, isShared, since, isTimed, isBatch };
   } else if (call.kind === 'prepare') {
     const { id, home, mayWait, isRead = false } = call;
-    head = { call: 'prepare', id, mayWait, isShared, home, protocol, timeout, isTimed, isRead };
+    head = {
+      call: 'prepare',
+      id,
+      mayWait,
+      isShared,
+      home,
+      protocol,
+      timeout,
+      isTimed,
+      isRead,
+      isBatch,
+    };
   } else {
     const { id, since, writers, mayWait } = call;
-    head = { call: 'decide', id, mayWait, isShared, since, writers, isChained, isTimed };
+    head = { call: 'decide', id, mayWait, isShared, since, writers, isChained, isTimed, isBatch };
   }
-  if (call.part.isBatch === true) head = { ...head, isBatch: true };
   const name = call.kind === 'read' ? PART_READ : PART_WRITE;
   const json = encodeHead(head, timing === undefined ? terms : { ...terms, timing });
-  const words: Word[] = [name, json, values, `${watches.length}`];
+  const words: (Word | Args)[] = [name, json, values, `${watches.length}`];
   for (const { db, version, key } of watches) words.push(`${db}`, `${version}`, key);
-  for (const step of steps) {
-    words.push(`${step.db}`, `${step.words.length}`);
-    for (const word of step.words) words.push(word);
+  for (const { db, words: own } of steps) {
+    if (own instanceof Args) words.push(`${db}`, `${own.count}`, own);
+    else {
+      words.push(`${db}`, `${own.length}`);
+      for (const word of own) words.push(word);
+    }
   }
   return words;
 }

@@ -7,8 +7,17 @@ import { ALL_SLOTS, formatRanges, normalized, without } from '../../../slots/ran
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { heldBy } from '../../../slots/state.ts';
 import { showsTime } from './clock-use.ts';
-import { isSplittable, merged, type Split, splitByGroup, splitByKey, whole } from './splitting.ts';
-import type { GroupPart, Operation, Word, Work } from './work.ts';
+import { isPlain } from './reach.ts';
+import {
+  isSplittable,
+  merged,
+  type Piece,
+  type Split,
+  splitByGroup,
+  splitByKey,
+  whole,
+} from './splitting.ts';
+import type { GroupPart, Operation, Work } from './work.ts';
 
 /** Stands for the group of a slot that has none. */
 const NOWHERE = '';
@@ -111,12 +120,8 @@ export class Plan {
   /** The replies of the operations, from those of each group's steps. */
   replies(byGroup: ReadonlyMap<string, readonly Reply[]>): Reply[] {
     const next = new Map([...byGroup].map(([group, replies]) => [group, replies.values()]));
-    return this.#splits.map((split) =>
-      merged(
-        split,
-        split.pieces.map(({ group }) => next.get(group)?.next().value ?? null),
-      ),
-    );
+    const replyOf = ({ group }: Piece): Reply => next.get(group)?.next().value ?? null;
+    return this.#splits.map((split) => merged(split, split.pieces.map(replyOf)));
   }
 
   /** An operation on a key that is at the home runs there, and takes its other keys along. */
@@ -187,7 +192,7 @@ export class Plan {
     const { operations, watches = [], original } = this.#work;
     const { patterns, seed } = this.#needs;
     const isHome = group === this.home;
-    const mine: { operation: Operation; words: readonly Word[] }[] = [];
+    const mine: { operation: Operation; words: Piece['words'] }[] = [];
     this.#splits.forEach(({ pieces }, i) => {
       for (const piece of pieces)
         if (piece.group === group)
@@ -247,8 +252,9 @@ export function searches({ command }: Operation): boolean {
 }
 
 function isAboutAll({ command, args, db, isForAll }: Operation): boolean {
-  if (command.usesIndex === 'contents') return true;
-  return isForAll === true || command.name === 'swapdb' || patternOf(command, args, db) !== null;
+  if (command.usesIndex === 'contents' || isForAll === true) return true;
+  if (isPlain(command)) return false;
+  return command.name === 'swapdb' || patternOf(command, args, db) !== null;
 }
 
 function isOpen({ command, args }: Operation): boolean {

@@ -3,6 +3,7 @@
 import type { KeyName } from '../../../commands/cross-group/format.ts';
 import { getKeys } from '../../../commands/key-positions.ts';
 import { indexPart, mergeParts } from '../../../commands/search/group-parts.ts';
+import type { Args } from '../../../resp/args.ts';
 import { isError, MapReply, NULL_ARRAY, type Reply } from '../../../resp/reply.ts';
 import { listIn, textIn } from '../calls/own-commands.ts';
 import { type Part, policyOf } from '../keyspace/merging.ts';
@@ -10,7 +11,7 @@ import { type Operation, type Word, wordsOf } from './work.ts';
 
 export interface Piece {
   readonly group: string;
-  readonly words: readonly Word[];
+  readonly words: readonly Word[] | Args;
 }
 
 export interface Split {
@@ -41,7 +42,7 @@ export function isSplittable({ command: { name } }: Operation): boolean {
 }
 
 export function whole({ args }: Operation, group: string): Split {
-  return { pieces: [{ group, words: wordsOf(args) }], merge: first };
+  return { pieces: [{ group, words: args }], merge: first };
 }
 
 export function splitByKey(operation: Operation, placeOf: (key: KeyName) => string): Split {

@@ -45,7 +45,7 @@ export interface GroupPart {
   /** Its lock only keeps writers off, and lets keys expire. */
   readonly letsExpire?: boolean;
   readonly watches: readonly Watch[];
-  readonly steps: readonly { readonly db: number; readonly words: readonly Word[] }[];
+  readonly steps: readonly { readonly db: number; readonly words: readonly Word[] | Args }[];
   /** Those of `terms.loans`, one after the other. */
   readonly values?: string;
 }

@@ -59,8 +59,8 @@ export class Batches {
   }
 
   #changed(): void {
+    if (!this.#hasNews) this.#parts.host.touch();
     this.#hasNews = true;
-    this.#parts.host.touch();
   }
 
   /** At the end of a turn: starts the stretches that no running batch is in the way of. */

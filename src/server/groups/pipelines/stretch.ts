@@ -69,20 +69,19 @@ export function firstStretch(
   const trips = new RoundTrips();
   const groups = new Set<string>();
   const slots: number[] = [];
+  const ownerOf = (slot: number): string =>
+    slot < 0 ? view.state.self : (view.destination(slot) ?? '');
+  const isReachable = (group: string): boolean =>
+    groups.has(group) || (group !== '' && context.isReachable(group));
   let [length, bytes, isWrite] = [0, 0, false];
   for (const command of waiting) {
     if (command.goesSingly || !isAlike(command.pending, first)) break;
     const own = slotsOf(context, command);
     if (own === null || slots.length + own.length > MAX_OPERATIONS) break;
-    const owners = own.map((slot) => (slot < 0 ? view.state.self : (view.destination(slot) ?? '')));
-    const canGo = owners.every(
-      (group) => groups.has(group) || (group !== '' && context.isReachable(group)),
-    );
-    if (!canGo || bytes + command.body.length > MAX_BYTES) break;
-    trips.add(
-      owners.every((group) => group === owners[0]) ? (owners[0] ?? '') : '',
-      command.isWrite,
-    );
+    const owners = own.map(ownerOf);
+    if (!owners.every(isReachable) || bytes + command.body.length > MAX_BYTES) break;
+    const isInOneGroup = owners.length === 1 || new Set(owners).size === 1;
+    trips.add(isInOneGroup ? (owners[0] ?? '') : '', command.isWrite);
     for (const group of owners) groups.add(group);
     for (const slot of own) slots.push(slot);
     isWrite ||= command.isWrite;
