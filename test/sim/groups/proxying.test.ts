@@ -43,10 +43,13 @@ t.test('a blocked client does not keep the replies of others from being dropped'
 });
 
 t.test('a proxied write that the leader holds past its deadline never runs', async (t) => {
-  const { cluster, direct, relayed } = scene(3);
+  const { cluster, leader, relayed } = scene(3);
   cluster.ask(relayed, ['SET', 'k', 'first']);
-  cluster.ask(direct, ['CLIENT', 'PAUSE', '15000', 'WRITE']);
+  const { backpressure, node } = leader.server;
+  backpressure.awaitsIndexes = true;
   t.throws(() => cluster.ask(relayed, ['SET', 'k', 'late']), /TIMEOUT/);
+  backpressure.awaitsIndexes = false;
+  node.replica.turns.request();
   pass(cluster, 10_000);
   t.equal(cluster.ask(relayed, ['GET', 'k']), 'first');
 });
