@@ -111,7 +111,11 @@ export class ProxyClient implements LinkEvents {
     this.#host = host;
     this.#observation = observation;
     this.member = new MemberLink(host, observation, this);
-    this.fates = new Fates(this.member.unanswered, (...read) => host.dispatcher.readHere(...read));
+    this.fates = new Fates(
+      this.member.unanswered,
+      (...read) => host.dispatcher.readHere(...read),
+      observation,
+    );
     const { events } = host;
     events.leadershipChanged.add(() => this.advanceAll());
     events.turnEnded.add(() => {

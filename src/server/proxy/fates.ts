@@ -5,6 +5,7 @@ import type { OutcomeListener } from '../../replica/outcomes/outcomes.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { PendingReply } from '../session/session.ts';
 import type { ProxiedCommand } from './client-queue.ts';
+import type { ProxyObservation } from './observation.ts';
 
 /** Runs a read on this node's data as it is now, at this time of the log. Undefined: its keys have left. */
 type ReadHere = (pending: PendingReply, body: Buffer, time: UnixMs) => Reply | undefined;
@@ -14,8 +15,14 @@ export class Fates implements OutcomeListener {
   /** By sequence number, in the order in which they were sent. */
   readonly #unanswered: SequenceMap<ProxiedCommand>;
   readonly #readHere: ReadHere;
+  readonly #observation: Pick<ProxyObservation, 'applying'>;
 
-  constructor(unanswered: SequenceMap<ProxiedCommand>, readHere: ReadHere) {
+  constructor(
+    unanswered: SequenceMap<ProxiedCommand>,
+    readHere: ReadHere,
+    observation: Pick<ProxyObservation, 'applying'>,
+  ) {
+    this.#observation = observation;
     this.#unanswered = unanswered;
     this.#readHere = readHere;
   }
@@ -24,6 +31,7 @@ export class Fates implements OutcomeListener {
   applying(sequence: number, time: UnixMs): void {
     const write = this.#unanswered.get(sequence);
     if (write === undefined) return;
+    this.#observation.applying(write);
     const { reads } = write.queue;
     for (; reads.first !== undefined; reads.shift()) {
       const read = reads.first;

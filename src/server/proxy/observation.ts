@@ -7,7 +7,7 @@ import { clientCommands, decodeCommand } from '../observe/carried.ts';
 import type { Observer } from '../observe/observer.ts';
 import type { Tracking } from '../pubsub/tracking.ts';
 import type { Clients } from '../session/clients.ts';
-import { TRACK } from '../session/observation.ts';
+import { NO_LOOP, TRACK } from '../session/observation.ts';
 import type { ProxiedCommand } from './client-queue.ts';
 import { unpackEvent } from './events.ts';
 import type { LeaderConnection } from './leader-connection.ts';
@@ -25,7 +25,10 @@ interface ObservationHost {
   readonly table: CommandTable;
   readonly clients: Clients;
   now(): number;
-  readonly node: { readonly level: FeatureLevel };
+  readonly node: {
+    readonly level: FeatureLevel;
+    readonly replica: { readonly applied: number } | null;
+  };
   readonly statistics: { readonly observer: Observer };
   readonly pubsub: { readonly tracking: Tracking };
 }
@@ -65,6 +68,13 @@ export class ProxyObservation {
       if (!command.flags.includes('readonly') && command.group !== 'scripting') continue;
       this.#host.pubsub.tracking.remember(pending.session, command, args);
     }
+  }
+
+  /** This node applies the write's entry next. That may have overtaken the leader's event about it. */
+  applying({ pending, queue }: ProxiedCommand): void {
+    if ((pending.observation & NO_LOOP) === 0) return;
+    const { pubsub, node } = this.#host;
+    pubsub.tracking.proposed(pending.session, (node.replica?.applied ?? 0) + 1, queue.term);
   }
 
   /** The leader has run the command. */

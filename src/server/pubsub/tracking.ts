@@ -284,10 +284,7 @@ export class Tracking implements LocalTracking, KeyObserver {
     return this.#host.client(write.client);
   }
 
-  /**
-   * The leader has appended the write of a NOLOOP client of this node. If the entry is applied before
-   * this is known, the client only gets a needless invalidation.
-   */
+  /** The leader has appended the write of a NOLOOP client of this node. */
   proposed({ id }: Session, index: number, term: number): void {
     this.#proxiedWrites.set(index, { client: id, term });
     if (this.#proxiedWrites.size < 2 * MAX_PROXIED_WRITES) return;

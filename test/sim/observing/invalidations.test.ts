@@ -92,6 +92,20 @@ t.test('an invalidation comes between the write and the next read', async (t) =>
   t.strictSame(client.send('GET k', 'SET k 1', 'GET k'), [null, 'OK', INVALID, '1']);
 });
 
+t.test('NOLOOP holds at a follower that applies a write before its reply arrives', async (t) => {
+  const { cluster, followers } = scene(3);
+  const { proxyLinks } = followers[1].server;
+  const opened = t.capture(proxyLinks, 'open', proxyLinks.open);
+  handOver(cluster, followers[1]);
+  const client = new Listener(cluster, followers[0]);
+  client.send('HELLO 3', `${NOLOOP} BCAST`, 'SET k 0');
+  const sockets = opened().map(({ args: [socket] }) => socket.peer);
+  for (const socket of sockets) socket.pause();
+  t.strictSame(client.send('SET k 1', 'SET k 2'), []);
+  for (const socket of sockets) socket.resume();
+  t.strictSame(client.send(), ['OK', 'OK']);
+});
+
 t.test('NOLOOP does not hide that a key expires', async (t) => {
   const { cluster, leader } = scene(3, ['--enable-debug-command', 'yes']);
   const client = new Listener(cluster, leader);
