@@ -2,6 +2,9 @@
  * Predicts the names of the keys that a script will use after the one that it has missed, so that they are
  * fetched together. A wrong name costs a copy, and changes no result.
  */
+import { HashValue } from '../../keyspace/hash/value.ts';
+import { lengthOf, textOf } from '../../keyspace/string/value.ts';
+import { isString, type Value } from '../../keyspace/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { MapReply, PairsReply, ProtocolReply, type Reply, SetReply } from '../../resp/reply.ts';
 import type { KeyName } from './format.ts';
@@ -20,7 +23,18 @@ const MAX_NAME_CHARS = 512;
 /** Parts of the missed name that are tried as its variable part. */
 const MAX_CANDIDATES = 3;
 /** A name or an id inside JSON, MessagePack or a separated list. */
-const TOKEN = /[\w.:@/-]+/g;
+const TOKEN = /\w[\w.:@/-]*/g;
+/** So many of the latest keys are searched for a reference to the missed one, and for earlier references. */
+const MAX_REFERRERS = 4;
+const RECENT_KEYS = 64;
+/** A larger value is not searched for references. */
+const MAX_RECORD_BYTES: number = 16 * 1024;
+
+/** The keys that a run was given in the database of the missed key. */
+export interface GivenKeys {
+  readonly names: ReadonlySet<string>;
+  peek(key: string): Value | undefined;
+}
 
 /** The keys that the scripts of one run have used, and the replies that may list further ones. */
 export class AccessTrace {
@@ -40,24 +54,29 @@ export class AccessTrace {
       this.#replies.splice(KEPT_REPLIES, 1);
   }
 
-  /** Returns the likely successors of `missed`, the likeliest first, without those that `isGiven`. */
-  predict(missed: string, commands: readonly Args[], isGiven: (key: string) => boolean): string[] {
+  /** Returns the likely successors of `missed`, the likeliest first, without the `given` ones. */
+  predict(missed: string, commands: readonly Args[], given: GivenKeys): string[] {
     if (missed.length > MAX_NAME_CHARS) return [];
     const used = new Set(this.keys.map(({ key }) => key));
-    let best = countedSeries(missed, used);
+    const recent = this.keys
+      .slice(-RECENT_KEYS)
+      .map(({ key }) => key)
+      .filter((key) => key !== missed)
+      .reverse();
+    let best = countedSeries(missed, used, recent);
     // The keys and arguments of a script follow its source and their number.
-    const given = commands.map((args) => args.strings().slice(3));
-    for (const source of [given, ...this.#replies]) {
+    const passed = commands.map((args) => args.strings().slice(3));
+    for (const source of [passed, ...this.#replies]) {
       const texts = textsIn(source);
       const series =
         listedSeries(missed, texts, used) ??
         listedSeries(missed, texts.join(' ').match(TOKEN) ?? [], used);
       if (series !== null && series.hits >= (best?.hits ?? 0)) best = series;
     }
-    if (best === null) return [];
-    return best.names
-      .filter((name) => !used.has(name) && !isGiven(name))
-      .slice(0, readAhead(best.hits));
+    const isNew = (name: string): boolean => !used.has(name) && !given.names.has(name);
+    const next = best?.names.filter(isNew).slice(0, readAhead(best.hits)) ?? [];
+    const referenced = referencedNames(missed, used, recent, given).filter(isNew);
+    return [...new Set(referenced.concat(next))].slice(0, MAX_PREDICTED);
   }
 }
 
@@ -71,13 +90,19 @@ function readAhead(hits: number): number {
   return Math.min(READ_AHEAD * hits, MAX_PREDICTED);
 }
 
+/** Returns the likeliest ways to read a name as a prefix, one of `words`, and a suffix. */
+function splitsOf(name: string, words: readonly string[]): [string, string, string][] {
+  const ids = words.filter((id) => name.includes(id)).sort((a, b) => b.length - a.length);
+  return ids.slice(0, MAX_CANDIDATES).map((id) => {
+    const at = name.lastIndexOf(id);
+    return [name.slice(0, at), id, name.slice(at + id.length)];
+  });
+}
+
 /** The missed name contains one of `words`, and the script has made other names of them in the same way. */
 function listedSeries(missed: string, words: string[], used: ReadonlySet<string>): Series | null {
   const ids = [...new Set(words.filter(({ length }) => length > 0 && length <= MAX_NAME_CHARS))];
-  const candidates = ids.filter((id) => missed.includes(id)).sort((a, b) => b.length - a.length);
-  for (const id of candidates.slice(0, MAX_CANDIDATES)) {
-    const at = missed.lastIndexOf(id);
-    const [prefix, suffix] = [missed.slice(0, at), missed.slice(at + id.length)];
+  for (const [prefix, id, suffix] of splitsOf(missed, ids)) {
     const position = ids.indexOf(id);
     const earlier = ids.slice(Math.max(0, position - MAX_PREDICTED), position).reverse();
     const later = ids.slice(position + 1, position + 1 + MAX_PREDICTED);
@@ -88,21 +113,64 @@ function listedSeries(missed: string, words: string[], used: ReadonlySet<string>
   return null;
 }
 
-/** The missed name contains a number, and the script has counted up or down to it. */
-function countedSeries(missed: string, used: ReadonlySet<string>): Series | null {
+/**
+ * The missed name comes from a field of a record that the script has just read, such as an order's customer.
+ * Returns the names that this field gives in the records that the script has not reached yet.
+ */
+function referencedNames(
+  missed: string,
+  used: ReadonlySet<string>,
+  recent: readonly string[],
+  given: GivenKeys,
+): string[] {
+  for (const referrer of recent.slice(0, MAX_REFERRERS)) {
+    const words = wordsOf(given.peek(referrer));
+    for (const [prefix, id, suffix] of splitsOf(missed, words)) {
+      const field = words[words.indexOf(id) - 1];
+      const nameIn = (key: string): string[] => {
+        const other = wordsOf(given.peek(key)).find((_, i, all) => all[i - 1] === field);
+        return other === undefined || other === id ? [] : [prefix + other + suffix];
+      };
+      if (!recent.flatMap(nameIn).some((name) => used.has(name))) continue;
+      return [...given.names].filter((key) => !used.has(key)).flatMap(nameIn);
+    }
+  }
+  return [];
+}
+
+/** Returns the words of a small string or hash. The name of a field precedes its value. */
+function wordsOf(value: Value | undefined): string[] {
+  const texts: string[] = [];
+  if (value instanceof HashValue && value.memory() <= MAX_RECORD_BYTES)
+    value.forEach((field, text) => void texts.push(field, text));
+  else if (value !== undefined && isString(value) && lengthOf(value) <= MAX_RECORD_BYTES)
+    texts.push(textOf(value));
+  return (texts.join(' ').match(TOKEN) ?? []).filter(({ length }) => length <= MAX_NAME_CHARS);
+}
+
+/** The missed name contains a number, and the script has counted up or down to it in equal steps. */
+function countedSeries(
+  missed: string,
+  used: ReadonlySet<string>,
+  recent: readonly string[],
+): Series | null {
   for (const { 0: digits, index } of [...missed.matchAll(/\d{1,15}/g)].slice(-MAX_CANDIDATES)) {
     const width = digits.startsWith('0') ? digits.length : 0;
+    const [prefix, suffix] = [missed.slice(0, index), missed.slice(index + digits.length)];
     const nameAt = (distance: number): string =>
-      missed.slice(0, index) +
-      `${Number(digits) + distance}`.padStart(width, '0') +
-      missed.slice(index + digits.length);
-    for (const step of [1, -1]) {
+      prefix + `${Number(digits) + distance}`.padStart(width, '0') + suffix;
+    const previous = recent.find((key) => key.startsWith(prefix) && key.endsWith(suffix));
+    const stride = Number(digits) - Number.parseInt(previous?.slice(index, index + 15) ?? '', 10);
+    for (const step of new Set([stride || 1, 1, -1])) {
       let hits = 0;
       while (used.has(nameAt(-step * (hits + 1)))) hits++;
       // One neighbour may be chance.
       if (hits < 2) continue;
       // Nothing tells where the count ends, so it reads less far ahead than in a list.
-      const length = Math.min(readAhead(hits / 4), step > 0 ? MAX_PREDICTED : Number(digits));
+      const length = Math.min(
+        readAhead(hits / 4),
+        step > 0 ? MAX_PREDICTED : Number(digits) / -step,
+      );
       return { hits, names: Array.from({ length }, (_, i) => nameAt(step * (i + 1))) };
     }
   }

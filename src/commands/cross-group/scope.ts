@@ -1,6 +1,7 @@
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { Scope } from '../../keyspace/cross-group.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { Value } from '../../keyspace/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { Overspent } from '../budget.ts';
@@ -125,17 +126,21 @@ export class KeyScope implements Scope {
     const found = (this.#trace?.keys.slice(0, MAX_FOUND) ?? []).filter(
       (name) => name.db < this.#keyspace.count && !isKnown(name) && known.add(nameOf(name)),
     );
-    const likely = this.#predicted(isKnown);
+    const likely = this.#predicted().filter((name) => !isKnown(name));
     const keys = found.concat(missing.keys, likely);
     return { ...missing, keys, predicted: likely.length, steps: budget.spentSteps };
   }
 
-  #predicted(isKnown: (name: KeyName) => boolean): KeyName[] {
+  #predicted(): KeyName[] {
     if (this.#stoppedAt === undefined || this.#trace === null) return [];
     const { db, key: missed } = this.#stoppedAt;
     const commands = this.#part.steps.map(({ source }) => source);
-    const names = this.#trace.predict(missed, commands, (key) => isKnown({ db, key }));
-    return names.map((key) => ({ db, key }));
+    const own = this.#part.keys.flatMap((name) => (name.db === db ? name.key : []));
+    const given = {
+      names: new Set([...own, ...this.loansIn(db)]),
+      peek: (key: string): Value | undefined => this.#keyspace.database(db).peek(key),
+    };
+    return this.#trace.predict(missed, commands, given).map((key) => ({ db, key }));
   }
 
   /** A script is about to call this command. Unless that is refused, {@link skipsCall} follows. */

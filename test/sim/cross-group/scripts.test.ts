@@ -56,6 +56,29 @@ t.test('any index, and any way to call a script, takes a few runs', async (t) =>
   ]);
 });
 
+t.test('so do references from one record to another, and counters with any step', async (t) => {
+  fill(10);
+  const user = (i) => 1000 + ((i * i * 7919) % 99991);
+  client.call(
+    'MSET',
+    ...IDS.flatMap((id, i) => [
+      ...[`user:${user(i)}:age`, 3, `minute:${1_700_000_000 - 60 * i}`, 3],
+      ...[`json:${id}`, JSON.stringify({ n: 1, user: user(i) }), `owner:${id}`, user(i)],
+    ]),
+  );
+  exec(client, ...IDS.map((id, i) => ['HSET', `hash:${id}`, 'n', 1, 'user', user(i)]));
+  for (const reference of [
+    "redis.call('HGET', 'hash:' .. k, 'user')",
+    "cjson.decode(redis.call('GET', 'json:' .. k)).user",
+    "redis.call('GET', 'owner:' .. k)",
+  ]) {
+    const age = `redis.call('GET', 'user:' .. ${reference} .. ':age')`;
+    t.equal(client.call('EVAL', sum(BY_SET, age), 0), 3 * COUNT, reference);
+  }
+  const minute = "redis.call('GET', 'minute:' .. 1700000060 - 60 * _)";
+  t.equal(client.call('EVAL', sum(BY_SET, minute), 0), 3 * COUNT);
+});
+
 t.test('writes whose replies are ignored are all found in one run', async (t) => {
   fill(1);
   const write =
