@@ -1,3 +1,4 @@
+import { fanOut } from '../../client/fan-out.ts';
 import type { LocalCommand } from '../../commands/command.ts';
 import { type Deferred, Postponed } from '../../commands/local.ts';
 import type { Args } from '../../resp/args.ts';
@@ -9,12 +10,12 @@ import type { AllNodes } from './all-nodes.ts';
 
 const KIND = 'tracked';
 const WITH_STATS = /^(stats|default|all|everything)$/i;
-/** In ms: how long, and how often, a command looks whether the waits that it interrupts have ended. */
+/** Milliseconds after which a command is answered although the waits that it interrupts have not ended. */
 const UNBLOCK_TIMEOUT = 250;
-const UNBLOCK_POLL = 1;
 
 export interface LeaderEffectsHost extends Shared {
   readonly pubsub: { readonly tracking: Tracking };
+  later(callback: () => void): void;
 }
 
 /** Local commands about something that the leader does for this node's clients. */
@@ -66,17 +67,38 @@ export class LeaderEffects {
 
   /** A wait ends through the log. The reply comes after that, so that no later element goes to its client. */
   #afterInterruptions(reply: Reply | Deferred): Reply | Deferred {
-    const waits = this.#interrupted.splice(0);
+    const waits = [...new Set(this.#interrupted.splice(0))];
     if (waits.length === 0) return reply;
-    const deadline = this.#host.now() + UNBLOCK_TIMEOUT;
-    const look = (done: (reply: Reply) => void): void => {
-      const isWaiting = waits.some((wait) => wait.session.blockedOn === wait);
-      if (isWaiting && this.#host.now() < deadline)
-        this.#host.world.timers.after(UNBLOCK_POLL, () => look(done));
-      else if (reply instanceof Postponed) reply.start(done);
-      else done(reply as Reply);
+    return new Postponed((done) =>
+      fanOut(
+        waits,
+        (wait, ended: (result: null) => void) => this.#whenEnded(wait, () => ended(null)),
+        () => {
+          if (reply instanceof Postponed) reply.start(done);
+          else done(reply as Reply);
+        },
+      ),
+    );
+  }
+
+  #whenEnded(wait: PendingReply, ended: () => void): void {
+    const { receiver, session } = wait;
+    if (session.blockedOn !== wait || receiver === null) {
+      ended();
+      return;
+    }
+    let isAwaited = true;
+    const end = (): void => {
+      if (isAwaited) this.#host.later(ended);
+      isAwaited = false;
     };
-    return new Postponed(look);
+    this.#host.world.timers.after(UNBLOCK_TIMEOUT, end);
+    wait.receiver = {
+      receive: (reply: Reply): Reply => {
+        end();
+        return receiver.receive(reply);
+      },
+    };
   }
 
   /** `run` as the standalone port does it. */
