@@ -61,6 +61,7 @@ export function needsFourthLevel(placement: Placement = NO_PLACEMENT): boolean {
 
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
+const NO_DATABASE = -1;
 const NONE: readonly PrefixRule[] = [];
 
 /** Rules, prepared for finding the slot of a key. */
@@ -78,6 +79,15 @@ export class RuleTable {
         this.#byFirstByte[first] = [...(this.#byFirstByte[first] ?? NONE), rule];
       }
     }
+  }
+
+  get hasAutomatic(): boolean {
+    return this.#automaticSlots.size > 0;
+  }
+
+  /** Whether the key is in the slot of an automatic rule, unless its database has a rule. */
+  isPlacedAutomatically(key: string): boolean {
+    return this.isAutomatic(this.slotOf(NO_DATABASE, key));
   }
 
   /** Whether an automatic rule sends keys to this slot. */

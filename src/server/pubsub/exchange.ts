@@ -109,6 +109,7 @@ export class Exchange implements PubSubEvents {
       now: () => server.now(),
       execution: () => server.statistics.observer.execution,
       termAt: (index) => server.node.replica?.raft.termAt(asLogIndex(index)),
+      placementRules: () => server.node.replica?.keyspace.slots?.rules ?? null,
       observe: (isWanted) => {
         this.observers.set(this.tracking, isWanted);
         this.#awaitCommits();

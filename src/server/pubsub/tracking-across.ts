@@ -10,10 +10,12 @@ export interface RemoteRedirects {
   send(client: number, keys: readonly string[] | null): boolean;
 }
 
-/** The changed keys of other groups, for clients of the standalone port that track prefixes. */
+/** The changed keys of other groups, for clients that track prefixes. */
 export interface RemoteChanges {
   /** Whether other groups hold keys. */
   readonly isNeeded: boolean;
+  /** Tells them the prefixes that clients track now, ahead of any later command. */
+  update(): void;
   /** Calls back once they all report the keys with the prefixes that clients track now. */
   follow(done: (failure: ErrorReply | null) => void): void;
 }

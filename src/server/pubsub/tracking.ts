@@ -5,6 +5,7 @@ import { type LocalTracking, Postponed, type TrackingOptions } from '../../comma
 import type { KeyChange, KeyObserver } from '../../keyspace/observer.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, OK, PushReply } from '../../resp/reply.ts';
+import type { RuleTable } from '../../slots/placement.ts';
 import type { Execution } from '../observe/execution.ts';
 import { ClientTracking } from '../session/client-tracking.ts';
 import { NO_LOOP, TRACK } from '../session/observation.ts';
@@ -69,6 +70,7 @@ interface TrackingHost {
   now(): number;
   execution(): Execution;
   termAt(index: number): number | undefined;
+  placementRules(): RuleTable | null;
   /** The first client begins, or the last one ends. */
   observe(isWanted: boolean): void;
 }
@@ -130,6 +132,8 @@ export class Tracking implements LocalTracking, KeyObserver {
     if (options.isBroadcast) this.#broadcast.add(session);
     this.#host.observe(true);
     const { changes } = this;
+    // A cluster client must not depend on groups whose keys it may never read, so it does not wait.
+    if (!session.isStandalone) changes?.update();
     if (!options.isBroadcast || !session.isStandalone || changes?.isNeeded !== true) return null;
     return new Postponed((done) =>
       changes.follow((failure) => {
@@ -235,10 +239,12 @@ export class Tracking implements LocalTracking, KeyObserver {
 
   /** Keys of another group have changed; null: any may have. */
   changedElsewhere(keys: readonly string[] | null, silentWriter = 0): void {
+    const rules = this.#host.placementRules();
     for (const session of this.#broadcast) {
-      if (!session.isStandalone || session.id === silentWriter) continue;
+      if (!this.#readsElsewhere(session) || session.id === silentWriter) continue;
       if (keys === null) this.#tell(session, null);
-      for (const key of keys ?? []) this.#note(session, key);
+      for (const key of keys ?? [])
+        if (session.isStandalone || rules?.isPlacedAutomatically(key)) this.#note(session, key);
     }
     this.#sendNews();
   }
@@ -251,9 +257,14 @@ export class Tracking implements LocalTracking, KeyObserver {
     for (const session of this.#broadcast) this.#tell(session, null);
   }
 
-  /** The prefixes that clients of the standalone port track. */
-  standalonePrefixes(): string[] {
-    const sessions = [...this.#broadcast].filter(({ isStandalone }) => isStandalone);
+  /** Whether the client may get keys of other groups. The main port proxies those of automatic rules. */
+  #readsElsewhere({ isStandalone }: Session): boolean {
+    return isStandalone || this.#host.placementRules()?.hasAutomatic === true;
+  }
+
+  /** The prefixes that such clients track. */
+  prefixesAcrossGroups(): string[] {
+    const sessions = [...this.#broadcast].filter((session) => this.#readsElsewhere(session));
     return [
       ...new Set(sessions.flatMap(({ tracking }) => tracking?.options.prefixes ?? [])),
     ].sort();
@@ -264,8 +275,14 @@ export class Tracking implements LocalTracking, KeyObserver {
     this.#tellOtherGroups();
     for (const session of this.#clients) {
       this.#invalidateByName(session);
-      if (session.isStandalone) this.#tell(session, null);
+      if (this.#readsElsewhere(session)) this.#tell(session, null);
     }
+  }
+
+  /** The placement rules have changed, so any key may be in another group. */
+  rulesChanged(): void {
+    if (this.#clients.size > 0) this.changes?.update();
+    this.forgetAll();
   }
 
   #tellOtherGroups(): void {

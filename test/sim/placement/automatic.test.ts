@@ -79,6 +79,40 @@ t.test('a cluster client is served where it expects the keys, and hash tags hold
   }
 });
 
+t.test("a cluster client's cache hears of keys that have been placed elsewhere", async (t) => {
+  const { s, client, connect, addJobs } = cluster([], [2, 2, 1]);
+  const open = () =>
+    s.nodes.flatMap((node) =>
+      [[], ['BCAST']].map((mode) => {
+        const cache = connect(node, node.address.port);
+        pipeline(cache, [
+          ['HELLO', 3],
+          ['CLUSTER', 'SLOTS'],
+          ['CLIENT', 'TRACKING', 'ON', ...mode],
+        ]);
+        return cache;
+      }),
+    );
+  const heard = (cache) => cache.pushes.splice(0).flatMap(([, keys]) => keys);
+  const early = open();
+  addJobs('q:');
+  for (const cache of early) t.ok(heard(cache).includes(null), 'the new rule empties it');
+  const caches = [...early, ...open()];
+  for (const cache of caches) t.equal(cache.call('GET', 'q:id'), '40');
+  client.call('INCR', 'q:id');
+  s.pass(100);
+  for (const cache of caches) t.same(heard(cache), ['q:id']);
+  client.call('SET', 'a', 1);
+  s.pass(100);
+  t.same(caches.flatMap(heard), ['a', 'a'], 'other keys are announced only in their group');
+  for (const cache of caches) cache.call('GET', 'q:id');
+  const holder = s.leader(s.groups.findIndex((_, i) => s.call(s.leader(i), 'DBSIZE') > 40));
+  holder.crash('kill');
+  s.pass(3000);
+  const survivors = caches.filter((_, i) => s.nodes[(i >> 1) % s.nodes.length] !== holder);
+  for (const cache of survivors) t.ok(heard(cache).includes(null), 'so does a lost leader');
+});
+
 t.test("an operator's choice stands", async (t) => {
   const { s, client, addJobs, prefixes, sizes } = cluster();
   t.equal(rule(s, 'ADD PREFIX own:'), 'OK');

@@ -119,8 +119,8 @@ export class ChangeSender implements KeyObserver {
     const { pubsub } = this.#host;
     const [before = [], now = []] = [this.#view, view].map((one) => (one ? served(one.state) : []));
     const hasNewRules = this.#view !== null && this.#view.rulesVersion !== view?.rulesVersion;
-    if (view !== null && (hasNewRules || without(before, now).length > 0))
-      pubsub.tracking.forgetAcrossGroups();
+    if (view !== null && hasNewRules) pubsub.tracking.rulesChanged();
+    else if (view !== null && without(before, now).length > 0) pubsub.tracking.forgetAcrossGroups();
     this.#view = view;
   }
 

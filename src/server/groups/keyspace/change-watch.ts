@@ -66,7 +66,7 @@ const isStandalone = (session: Session): boolean => session.isStandalone;
  * With a standalone port, a node keeps its proxy links to all other groups open, and hears over them what its
  * clients would hear from a single server: messages, notifications, invalidations, and the numbers of keys
  * and subscribers. From feature level 4 on the main port's messages come this way too, so a node without
- * a standalone port watches from its first subscriber on.
+ * a standalone port watches from its first subscriber or tracking client on.
  */
 export class ChangeWatch implements LinkWatcher, RemoteChanges {
   readonly #host: GroupsHost;
@@ -98,15 +98,20 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     if (this.#hasStandalonePort) this.#start();
     host.events.started.add(() => {
       const { tracking, subscriptions } = host.pubsub;
-      if (this.#hasStandalonePort) tracking.changes = this;
-      else subscriptions.onChange(() => this.#subscribed());
+      tracking.changes = this;
+      if (!this.#hasStandalonePort) subscriptions.onChange(() => this.#subscribed());
     });
   }
 
   #subscribed(): void {
-    if (this.#links.watcher !== null || this.#host.pubsub.subscriptions.isEmpty) return;
-    this.#servesSince = this.#host.now();
-    this.#start();
+    if (this.#links.watcher === null && !this.#host.pubsub.subscriptions.isEmpty) this.update();
+  }
+
+  update(): void {
+    if (this.#links.watcher === null) {
+      this.#servesSince = this.#host.now();
+      this.#start();
+    }
     this.#refresh();
   }
 
@@ -166,7 +171,7 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     if (isRelayed || this.#host.pubsub.subscriptions.isEmpty) this.#servesSince = this.#host.now();
     const others = this.#others;
     if (others.length + this.#groups.size === 0) return;
-    const prefixes = this.#host.pubsub.tracking.standalonePrefixes();
+    const prefixes = this.#host.pubsub.tracking.prefixesAcrossGroups();
     const isChanged =
       JSON.stringify(prefixes) !== JSON.stringify(this.#prefixes) ||
       others.some((group) => !this.#groups.has(group));
@@ -229,7 +234,6 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     const watched = this.#groups.get(group);
     if (watched !== undefined) Object.assign(watched, { confirmed: 0, asked: 0 });
     const { tracking } = this.#host.pubsub;
-    if (!this.#hasStandalonePort) return;
     if (hasTracked) tracking.forgetAcrossGroups();
     else if (watched !== undefined) tracking.changedElsewhere(null);
   }

@@ -61,7 +61,7 @@ export class ForwardingPolicy implements SlotRouting {
   proxiesSlot(session: Session, slot: number): boolean {
     if (this.isPlain(session)) return true;
     if (this.#store.view?.rules?.isAutomatic(slot) !== true) return false;
-    return session.transport.kind === 'socket' && session.tracking === null && !this.#store.isApart;
+    return session.transport.kind === 'socket' && !this.#store.isApart;
   }
 
   /** Whether a command goes to this group's leader, which may know of a group for its slot. */

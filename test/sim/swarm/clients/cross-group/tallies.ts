@@ -1,7 +1,8 @@
 import type { Prng } from '../../../../../src/base/prng.ts';
 import { automaticRules } from '../../../../../src/slots/placement.ts';
-import type { Connection, Words } from '../../connection.ts';
-import { hasSucceeded, Spread, spreadFeature } from './spread.ts';
+import { Connection, type Words } from '../../connection.ts';
+import { inTime } from '../standalone.ts';
+import { hasSucceeded, optionsFor, Spread, spreadFeature } from './spread.ts';
 
 const PARTS = 24;
 /** Adds one to a part, then to the total. Below level 3, a part in another group ends it before any write. */
@@ -40,8 +41,32 @@ class Tallies extends Spread {
     if (Number(result.value) < before)
       this.fail(`${total} has fallen from ${before} to ${result.value}`);
     this.#acknowledged = Math.max(this.#acknowledged, Number(result.value));
-    if (automaticRules(result.node.group?.slots?.state.placement).length > 0)
-      this.run.count('commands under automatic rules');
+    if (automaticRules(result.node.group?.slots?.state.placement).length === 0) return;
+    this.run.count('commands under automatic rules');
+    if (random.chance(0.1)) await this.#checkCache(connection, random);
+  }
+
+  /** A client of any group's main port hears that a key has changed, unless its connection ends. */
+  async #checkCache(writer: Connection, random: Prng): Promise<void> {
+    const key = `${this.#prefix}cached`;
+    let isCached = true;
+    const push = ({ items: [, keys] }) => {
+      isCached &&= Array.isArray(keys) && !keys.includes(key);
+    };
+    const reader = new Connection(this.run, random, {
+      ...optionsFor(this),
+      isStandalone: false,
+      push,
+    });
+    const tracking = ['CLIENT', 'TRACKING', 'ON', ...(random.chance(0.5) ? ['BCAST'] : [])];
+    const results = await reader.send([['HELLO', '3'], tracking, ['GET', key]]);
+    const [{ node }] = results;
+    if (results.every(hasSucceeded) && hasSucceeded(await writer.call('SET', key, '1'))) {
+      const isSettled = () => !isCached || !reader.isOpen || !node.isVoter;
+      if (!(await inTime(this.run, isSettled))) await reader.call('PING');
+      if (!isSettled()) this.fail(`${key} stays in a cache at ${node.name} (${tracking})`);
+    }
+    reader.close();
   }
 }
 
