@@ -115,14 +115,11 @@ async function join(): Promise<string> {
   const newcomer = await cluster.newcomer();
   await newcomer.start();
   const load = { valueBytes: 100_000, keys: DATA / 100_000 };
-  const filling = performance.now();
   await writeValues(leader.port, { ...load, isDone: (sent) => sent >= 2 * load.keys });
-  // Writers do not wait for the new node, so it must be faster than they are, on the same cores and disk.
-  const bytesPerMs = (2 * DATA) / (performance.now() - filling) / 3;
   const peaks = new DiskPeaks(cluster.nodes.map(({ dir }) => dir));
   const started = performance.now();
   let isOver = false;
-  const writing = writeValues(leader.port, { ...load, bytesPerMs, isDone: () => isOver });
+  const writing = writeValues(leader.port, { ...load, isDone: () => isOver });
   await newcomer.call('RAFT.CLUSTER', 'JOIN', `127.0.0.1:${leader.port}`);
   let votes = false;
   while (!votes && performance.now() - started < JOIN_MS) {
@@ -184,9 +181,7 @@ for (const bytes of PARTS.includes('writes') ? list('VALUES', '100000 1000000') 
   if (Number(bytes) === MB && ours && redis) console.log(`  bars: ${bars(ours, redis)}`);
 }
 if (PARTS.includes('join')) {
-  console.log(
-    `A third node joins ${megabytes(DATA)} under a third of such writes\n  balsa: ${await join()}`,
-  );
+  console.log(`A third node joins ${megabytes(DATA)} under such writes\n  balsa: ${await join()}`);
 }
 for (const command of PARTS.includes('delete') ? list('DELETE', 'DEL') : []) {
   await onEach(`${command} of ${megabytes(DELETED)}`, (peer) => deletion(peer, command));

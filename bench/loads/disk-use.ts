@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { logFiles, nodeFiles } from '../../raftlog/index.ts';
 import { batchOf, Pipeline } from '../compare/pipeline.ts';
 import { keyOf } from './steady.ts';
@@ -53,7 +52,6 @@ export class DiskPeaks {
 }
 
 export interface ValueLoad {
-  readonly bytesPerMs?: number;
   readonly valueBytes: number;
   readonly keys: number;
   /** Asked with the number of SETs sent so far. */
@@ -68,11 +66,10 @@ export interface ValueLoad {
  */
 export async function writeValues(
   port: number,
-  { valueBytes, keys, isDone, options = [], bytesPerMs = Infinity }: ValueLoad,
+  { valueBytes, keys, isDone, options = [] }: ValueLoad,
 ): Promise<{ readonly sent: number; readonly longest: number }> {
   const count = Math.ceil(BATCH_BYTES / valueBytes);
   const noise = randomBytes(count * valueBytes).toString('latin1');
-  const began = performance.now();
   let sent = 0;
   let longest = 0;
   const command = (i: number): string[] => {
@@ -87,8 +84,6 @@ export async function writeValues(
       const started = performance.now();
       await pipeline.run(batch);
       longest = Math.max(longest, performance.now() - started);
-      const ahead = began + (sent * valueBytes) / bytesPerMs - performance.now();
-      if (ahead > 0) await sleep(ahead);
     }
     pipeline.close();
   };

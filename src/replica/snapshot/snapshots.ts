@@ -136,7 +136,7 @@ export class Snapshots {
       shrunk: () => this.#offerToWitnesses(),
     });
     const { senders, checkpoints } = this;
-    this.laggards = new Laggards({ ...setup, senders, checkpoints });
+    this.laggards = new Laggards({ ...setup, senders, checkpoints, waiting: this.bound.waiting });
   }
 
   /** Periodic work, before the core's effects are performed. */

@@ -25,6 +25,11 @@ const MAX_PAUSE_FACTOR = 3;
 const MAX_PAUSE_EXTENSION = 60_000;
 /** Writes are calm if they would take so many ms to produce a member's backlog. */
 const CALM_MS = 60_000;
+/** Writers saturate the leader's storage if they wait for it for this share of the time. */
+const SATURATED_SHARE = 1 / 20;
+/** They keep this share of their rate while a node joins, for at most so many times its failed attempt. */
+const THROTTLED_SHARE = 1 / 3;
+const MAX_THROTTLE_FACTOR = 8;
 
 interface LaggardsSetup {
   readonly raft: Raft;
@@ -33,6 +38,8 @@ interface LaggardsSetup {
   readonly settings: BoundSettings;
   readonly senders: Pick<SnapshotSenders, 'progressOf' | 'pause' | 'resume'>;
   readonly checkpoints: Pick<Checkpoints, 'isBusy' | 'isFailing' | 'compactAll' | 'whenTidy'>;
+  /** For how many ms writers have waited for room in the log. */
+  readonly waiting: { readonly milliseconds: number };
   readonly log: (text: string) => void;
   readonly warn: (text: string) => void;
 }
@@ -43,26 +50,39 @@ interface Moment {
   readonly appended: number;
 }
 
+interface Attempt extends Moment {
+  readonly waited: number;
+  hasSnapshot: boolean;
+}
+
+/** From that moment on, at most `rate` bytes per ms are appended. */
+interface Throttle extends Moment {
+  readonly rate: number;
+  until: number;
+}
+
 class Lag {
   /** The member is on its way to this commit index, which was reached at `since`. */
   target = 0;
   since: number;
   isSlow = false;
   /** The start of its attempt to catch up by a snapshot and the log after it. */
-  attempt: (Moment & { hasSnapshot: boolean }) | null = null;
+  attempt: Attempt | null = null;
   /** How many attempts in a row the writes have outrun. */
   failures = 0;
   /** The next begins with the first compaction from `until` on, or when writes are down to `rate`. */
   pause: { readonly until: number; readonly rate: number } | null = null;
   /** A new snapshot would bring it up to date sooner than the log. */
   skipsLog = false;
+  /** Writers are throttled at most once for a node that joins. */
+  throttle: Throttle | null = null;
 
   constructor(now: number) {
     this.since = now;
   }
 }
 
-/** Finds a leader's slow members, and lets them catch up at no cost to writers. SPEC.md has the rules. */
+/** Finds a leader's slow members, and lets them catch up. SPEC.md has the rules. */
 export class Laggards {
   readonly #setup: LaggardsSetup;
   /** A new term, or a member that is added again, has a new progress. */
@@ -74,9 +94,16 @@ export class Laggards {
   #sample: Moment = { at: 0, appended: 0 };
   /** A learner is behind by nature, so it is listed only once writes have outrun it. */
   slow: readonly NodeId[] = [];
+  /** The size that a throttle allows the log until the next poll. */
+  #maxLogBytes: number = Number.POSITIVE_INFINITY;
 
   constructor(setup: LaggardsSetup) {
     this.#setup = setup;
+  }
+
+  /** Whether writers are ahead of the rate that lets a node join. */
+  get holdsWrites(): boolean {
+    return this.#setup.store.bytes > this.#maxLogBytes;
   }
 
   /** For each member that is not `skipped` and catches up by the log, the entry after which it needs it. */
@@ -96,13 +123,16 @@ export class Laggards {
     const { raft, warn } = this.#setup;
     const rate = this.#sampleRate();
     const slow: NodeId[] = [];
+    this.#maxLogBytes = Number.POSITIVE_INFINITY;
     for (const progress of raft.role === 'leader' ? raft.progress() : []) {
       const { id, lastContact } = progress;
       const lag = this.#lags.get(progress) ?? new Lag(raft.now);
       this.#lags.set(progress, lag);
-      this.#measure(progress, lag, isAble(id) && raft.now < lastContact + SILENCE_MS);
+      const isUp = isAble(id) && raft.now < lastContact + SILENCE_MS;
+      this.#measure(progress, lag, isUp);
       this.#followAttempt(progress, lag);
       this.#endPause(id, lag);
+      if (isUp) this.#enforce(progress, lag);
       if (rate !== null) this.#weighBacklog(progress, lag, rate);
       if (!lag.isSlow || (lag.failures === 0 && !isVoter(raft.configuration, id))) continue;
       slow.push(id);
@@ -146,12 +176,17 @@ export class Laggards {
 
   /** Ends an attempt once the log no longer has the entries that must follow its snapshot. */
   #followAttempt({ id, state }: Progress, lag: Lag): void {
-    const { raft, senders, log } = this.#setup;
+    const { raft, senders, waiting, log } = this.#setup;
     if (state !== 'snapshot' && lag.attempt !== null) lag.attempt.hasSnapshot = true;
     const transfer = state === 'snapshot' ? senders.progressOf(id) : null;
     if (transfer === null) return;
     lag.pause = null;
-    lag.attempt ??= { at: raft.now, appended: this.#appended, hasSnapshot: false };
+    lag.attempt ??= {
+      at: raft.now,
+      appended: this.#appended,
+      waited: waiting.milliseconds,
+      hasSnapshot: false,
+    };
     if (!lag.attempt.hasSnapshot && transfer.index + 1 >= raft.firstIndex) return;
     const factor = lag.skipsLog ? 0 : Math.min(lag.failures++, MAX_PAUSE_FACTOR);
     const pause = factor * (raft.now - lag.attempt.at);
@@ -164,7 +199,32 @@ export class Laggards {
     senders.pause(id, pause + MAX_PAUSE_EXTENSION);
     const rate = Math.max(IDLE_RATE, this.#rateSince(lag.attempt) / 2);
     lag.pause = { until: raft.now + pause, rate };
+    if (lag.throttle !== null) lag.throttle.until = 0;
+    else if (pause === 0 && !lag.skipsLog) lag.throttle = this.#throttleFor(id, lag.attempt);
     lag.attempt = null;
+  }
+
+  /** A new node cannot gain on writers that take all the speed of equal hardware, so those must give some up. */
+  #throttleFor(id: NodeId, failed: Attempt): Throttle | null {
+    const { raft, waiting, log } = this.#setup;
+    const took = raft.now - failed.at;
+    const isSaturated = waiting.milliseconds - failed.waited > SATURATED_SHARE * took;
+    if (!isSaturated || isVoter(raft.configuration, id)) return null;
+    const rate = THROTTLED_SHARE * this.#rateSince(failed);
+    const duration = MAX_THROTTLE_FACTOR * took;
+    log(
+      `Writes saturate the disk, so they are limited to ${Math.ceil(rate)} kB/s until node ${id} has joined, ` +
+        `for at most ${Math.ceil(duration / 1000)} s. To end that, stop or remove the node`,
+    );
+    return { at: raft.now, appended: this.#appended, rate, until: raft.now + duration };
+  }
+
+  #enforce({ id, connected }: Progress, { throttle }: Lag): void {
+    const { now, configuration } = this.#setup.raft;
+    if (throttle === null || now >= throttle.until || !connected || isVoter(configuration, id))
+      return;
+    const credit = throttle.appended + throttle.rate * (now - throttle.at) - this.#appended;
+    this.#maxLogBytes = Math.min(this.#maxLogBytes, this.#logBytes + credit);
   }
 
   /** Just after a compaction, the snapshot is new and the member has the most time until the next. */

@@ -63,10 +63,14 @@ export class LogSpace {
 
   /** The log and the disk can fill between two polls, and then the very next write must know. */
   get verdict(): Verdict {
-    const { holdsWrites } = this.#setup.snapshots.bound;
-    if (holdsWrites !== this.#verdict.mustWait || this.status !== this.own.disk)
+    if (this.#holdsWrites !== this.#verdict.mustWait || this.status !== this.own.disk)
       this.#verdict = this.#judge();
     return this.#verdict;
+  }
+
+  get #holdsWrites(): boolean {
+    const { bound, laggards } = this.#setup.snapshots;
+    return bound.holdsWrites || laggards.holdsWrites;
   }
 
   /** The verdict's refusals do not apply during a transfer of leadership: writes wait for the successor. */
@@ -170,7 +174,7 @@ export class LogSpace {
       own: this.own,
       peers: this.#peers,
       logLimit: bound.limit,
-      isLogFull: bound.holdsWrites,
+      isLogFull: this.#holdsWrites,
       hasDiskTimedOut: this.hasTimedOut,
     });
   }

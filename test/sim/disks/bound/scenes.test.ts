@@ -127,6 +127,44 @@ for (const level of [2, 4]) {
   );
 }
 
+t.test('writers that outpace snapshots are throttled until a node has joined', async (t) => {
+  const cluster = new SimCluster(new Simulation({ seed: SEED }), 2, (i) =>
+    i === 0 ? [...OPTIONS, ...SLOW_SNAPSHOTS] : OPTIONS,
+  );
+  const {
+    simulation,
+    nodes: [leader, newcomer],
+  } = cluster;
+  ask(cluster, leader, 'RAFT.CLUSTER', 'INIT');
+  const writes = flood(cluster);
+  const bytesPerMs = (): number => {
+    const started = simulation.now;
+    writes.write(4 * LIMIT);
+    return (4 * LIMIT) / (simulation.now - started);
+  };
+  bytesPerMs();
+  const rate = bytesPerMs();
+  const link = (share: number): void =>
+    simulation.network.setBandwidth(
+      leader.machine.name,
+      newcomer.machine.name,
+      (share * rate) / 125,
+    );
+  link(0.45);
+  new Pending(cluster.client([newcomer.address]), 'RAFT.CLUSTER', 'JOIN', nameOf(leader));
+  const { raft, snapshots } = memberOf(leader);
+  bounded(cluster, 'writes are throttled', () => snapshots.laggards.holdsWrites);
+  bounded(cluster, 'it votes', () =>
+    raft.committedConfiguration.members.every(({ voting }) => voting),
+  );
+  link(100);
+  pass(cluster, 100);
+  const end = simulation.now + 2000;
+  bounded(cluster, 'time passes', () => snapshots.laggards.holdsWrites || simulation.now > end);
+  t.notOk(snapshots.laggards.holdsWrites);
+  t.ok(isEqualAfter(cluster, writes));
+});
+
 t.test('a node that dies while it joins holds up no writer', async (t) => {
   const { cluster, writes, newcomer } = joining();
   const arrived = (): number => newcomer.server?.node.member?.snapshots.receiver.stats.bytes ?? 0;
