@@ -155,26 +155,39 @@ function countedSeries(
   recent: readonly string[],
 ): Series | null {
   for (const { 0: digits, index } of [...missed.matchAll(/\d{1,15}/g)].slice(-MAX_CANDIDATES)) {
-    const width = digits.startsWith('0') ? digits.length : 0;
     const [prefix, suffix] = [missed.slice(0, index), missed.slice(index + digits.length)];
-    const nameAt = (distance: number): string =>
-      prefix + `${Number(digits) + distance}`.padStart(width, '0') + suffix;
-    const previous = recent.find((key) => key.startsWith(prefix) && key.endsWith(suffix));
-    const stride = Number(digits) - Number.parseInt(previous?.slice(index, index + 15) ?? '', 10);
+    const previous = recent.find((key) => key.startsWith(prefix))?.slice(index) ?? '';
+    const width = digits.startsWith('0') || /^0\d/.test(previous) ? digits.length : 0;
+    const stemAt = (distance: number): string =>
+      prefix + `${Number(digits) + distance}`.padStart(width, '0');
+    const stride = Number(digits) - Number.parseInt(previous.slice(0, 15), 10);
     for (const step of new Set([stride || 1, 1, -1])) {
-      let hits = 0;
-      while (used.has(nameAt(-step * (hits + 1)))) hits++;
+      let rounds = 0;
+      while (used.has(stemAt(-step * (rounds + 1)) + suffix)) rounds++;
+      // Each round may use several keys, as an hour has its minutes.
+      const endings = rounds === 0 ? [] : endingsOf(stemAt(-step), used);
+      const hits = rounds * endings.length;
       // One neighbour may be chance.
       if (hits < 2) continue;
       // Nothing tells where the count ends, so it reads less far ahead than in a list.
-      const length = Math.min(
-        readAhead(hits / 4),
-        step > 0 ? MAX_PREDICTED : Number(digits) / -step,
+      const ahead = Math.min(
+        Math.max(rounds, readAhead(rounds / 4) / endings.length),
+        MAX_PREDICTED / endings.length,
       );
-      return { hits, names: Array.from({ length }, (_, i) => nameAt(step * (i + 1))) };
+      const length = 1 + Math.min(ahead, step > 0 ? ahead : Number(digits) / -step);
+      const stems = Array.from({ length }, (_, i) => stemAt(step * i));
+      return { hits, names: stems.flatMap((stem) => endings.map((ending) => stem + ending)) };
     }
   }
   return null;
+}
+
+/** Returns what follows `stem`, which ends in a whole number, in the names that begin with it. */
+function endingsOf(stem: string, names: ReadonlySet<string>): string[] {
+  const endings = [...names].flatMap((name) =>
+    name.startsWith(stem) ? name.slice(stem.length) : [],
+  );
+  return endings.filter((ending) => !/^\d/.test(ending));
 }
 
 const NO_ITEMS: readonly Reply[] = [];

@@ -79,6 +79,17 @@ t.test('so do references from one record to another, and counters with any step'
   t.equal(client.call('EVAL', sum(BY_SET, minute), 0), 3 * COUNT);
 });
 
+t.test('nested counters and sibling prefixes are not found one by one', async (t) => {
+  fill(14);
+  client.call('MSET', 'hits:01-01:00:07', 1, 'hits:01-02:13:09', 1, 'hits:01-03:23:19', 1);
+  const calendar = `local n = 0 for d = 1, 3 do for h = 0, 23 do for m = 0, 19 do
+    n = n + redis.call('EXISTS', string.format('hits:01-%02d:%02d:%02d', d, h, m)) end end end return n`;
+  t.equal(client.call('EVAL', calendar, 0), 3);
+  const hashed =
+    "1 + redis.call('EXISTS', 'day:' .. math.floor(_ / 40) .. ':' .. redis.sha1hex(k))";
+  t.equal(client.call('EVAL', sum('ARGV', hashed), 0, ...IDS), COUNT);
+});
+
 t.test('writes whose replies are ignored are all found in one run', async (t) => {
   fill(1);
   const write =

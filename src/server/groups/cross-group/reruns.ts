@@ -38,6 +38,8 @@ export class Reruns {
   /** The last key that each run has missed. */
   readonly #missed: KeyName[] = [];
   #untilPrefix: number = RERUNS_BEFORE_PREFIX;
+  /** The last prefix that was fetched, until a key outside it is missed. */
+  #fetched: KeyName | null = null;
   /** What has been added for the next run although the script has not asked for it. */
   #prefetched: { keys: readonly KeyName[]; hasPrefix: boolean } = { keys: [], hasPrefix: false };
   #maxPrefetched: number = Number.POSITIVE_INFINITY;
@@ -67,7 +69,7 @@ export class Reruns {
     else if (last !== undefined) {
       this.#missed.push(last);
       this.#untilPrefix -= likely.length > 0 ? 0.5 : 1;
-      if (this.#untilPrefix <= 0) yield* this.#fetchPrefix(last);
+      yield* this.#considerPrefix(last);
     }
     return AGAIN;
   }
@@ -80,15 +82,27 @@ export class Reruns {
     if (keys.length > 0) this.#maxPrefetched = Math.floor(keys.length / 4);
     if (hasPrefix) {
       this.#needs.patterns.pop();
+      this.#fetched = null;
       this.#untilPrefix = this.count;
     }
     return hasPrefix || keys.length > 0;
   }
 
-  /** Asks for all keys that begin like `last`, if that costs no more than the reruns so far. */
-  *#fetchPrefix(last: KeyName): Steps<void> {
-    const { db } = last;
-    const prefix = familyOf(last.key, this.#missed.slice(-RERUNS_BEFORE_PREFIX, -1));
+  /** A script that goes on to a sibling of a fetched prefix is likely to need the other siblings too. */
+  *#considerPrefix({ db, key }: KeyName): Steps<void> {
+    const fetched = this.#fetched;
+    if (fetched?.db === db && !key.startsWith(fetched.key)) {
+      this.#fetched = null;
+      const parent = familyOf(key, [fetched]);
+      if (parent !== '') yield* this.#fetchPrefix(db, parent);
+    }
+    if (this.#untilPrefix > 0) return;
+    this.#untilPrefix = this.count;
+    yield* this.#fetchPrefix(db, familyOf(key, this.#missed.slice(-RERUNS_BEFORE_PREFIX, -1)));
+  }
+
+  /** Asks for all keys with the prefix, if that costs no more than the reruns so far. */
+  *#fetchPrefix(db: number, prefix: string): Steps<void> {
     const maxNames = Math.min(this.count * NAMES_PER_RERUN, MAX_SCANNED_NAMES);
     const part = { ...OWN_READ, steps: [{ db, words: [prefixSize.name, prefix, `${maxNames}`] }] };
     const answers = yield* readEach(holdersOf(this.#groups.view).map((group) => ({ group, part })));
@@ -97,9 +111,11 @@ export class Reruns {
       bytes += typeof replies[0] === 'number' ? replies[0] : Number.POSITIVE_INFINITY;
     const spent = this.count * BYTES_PER_RERUN + this.#steps / STEPS_PER_BYTE;
     const pays = bytes <= Math.min(spent, LIMITS.lentBytes);
-    this.#untilPrefix = pays ? RERUNS_BEFORE_PREFIX : this.count;
     this.#prefetched.hasPrefix = pays;
-    if (pays) this.#needs.patterns.push({ db, key: prefixPattern(prefix) });
+    if (!pays) return;
+    this.#needs.patterns.push({ db, key: prefixPattern(prefix) });
+    this.#fetched = { db, key: prefix };
+    this.#untilPrefix = RERUNS_BEFORE_PREFIX;
   }
 
   /** EVAL caches a script only in the group that runs it. A silent group counts as not having it. */
