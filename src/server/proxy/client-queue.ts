@@ -103,6 +103,8 @@ export class ClientQueue {
   hasGoneBySlot = false;
   /** Its latest pipeline went in batches, so the next one begins here even if this node could run it. */
   usesBatches = false;
+  /** How many of its batches in a row have failed. */
+  failedBatches = 0;
   /** This node has become the leader, and has begun to run commands of this queue itself. */
   hasRunHere = false;
 

@@ -33,6 +33,8 @@ import { resumedAt, unblockedReply } from './resending.ts';
 
 /** The most milliseconds between two attempts that a leader refuses. The first is repeated at once. */
 const MAX_BACKOFF = 20;
+/** So many commands of a failed batch go singly, and as many times more after each further failure. */
+const SINGLES_FACTOR = 10;
 /** The first byte of an encoded error. */
 const MINUS = 45;
 
@@ -272,11 +274,12 @@ export class ProxyClient implements LinkEvents {
     this.outstanding += commands.length;
   }
 
-  /** Their batch has had no effect. */
+  /** Their batch has had no effect. The cause may pass, so the later commands may join another. */
   sendSingly(commands: readonly ProxiedCommand[]): void {
-    for (const command of commands) {
+    const singles = SINGLES_FACTOR ** ++(commands[0] as ProxiedCommand).queue.failedBatches;
+    for (const [i, command] of commands.entries()) {
       this.#settle(command);
-      command.goesSingly = true;
+      command.goesSingly = i < singles;
       command.waitsSince = this.#host.now();
       this.#retry(command);
       if (command.queue.sent === 0) this.advance(command.queue);

@@ -101,6 +101,16 @@ t.test('CLIENT PAUSE does not overtake the writes before it', async (t) => {
   s.pass(600);
 });
 
+t.test('a pipeline goes in batches again after a pause', async (t) => {
+  const { retries } = counters;
+  s.must(s.leader(1), 'CLIENT', 'PAUSE', 1500, 'WRITE');
+  const entries = () => s.leader(2).server.node.replica.applied;
+  const before = entries();
+  t.same(client.pipeline(keys('resumed', 300).map((key) => ['INCR', key])), Array(300).fill(1));
+  t.ok(counters.retries > retries, 'a batch has failed');
+  t.ok(entries() - before < 20, `${entries() - before} entries for 100 commands`);
+});
+
 t.test('SUBSCRIBE does not overtake a message before it', async (t) => {
   const other = connect();
   other.sendAll([...each('INCR', 'n'), ['PUBLISH', 'news', 1], ['SUBSCRIBE', 'news']]);

@@ -107,6 +107,7 @@ export class Batch {
           next += own.length;
         }
         this.#observe(command, took, isError(reply));
+        command.queue.failedBatches = 0;
         host.proxy.finish(command, reply);
       }
     }
