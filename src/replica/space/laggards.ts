@@ -204,7 +204,7 @@ export class Laggards {
     lag.attempt = null;
   }
 
-  /** A new node cannot gain on writers that take all the speed of equal hardware, so those must give some up. */
+  /** A new node cannot gain on writers that saturate equal hardware, so those must slow down. */
   #throttleFor(id: NodeId, failed: Attempt): Throttle | null {
     const { raft, waiting, log } = this.#setup;
     const took = raft.now - failed.at;

@@ -52,7 +52,11 @@ export function routeBySlot(
   if (slot === SEVERAL_SLOTS && session.transport.kind === 'proxy' && mayDifferInRules(replica))
     return BOUNCE;
   // A node that replays its log may yet learn that the group has stopped being sharded.
-  if (slot === SEVERAL_SLOTS && !groups.crossGroup.serves(session, command))
+  if (
+    slot === SEVERAL_SLOTS &&
+    !groups.crossGroup.serves(session, command) &&
+    !groups.crossGroup.rejoins(session, command, task.args)
+  )
     return groups.store.hasCaughtUp ? REFUSE_CROSS_SLOT : held.forSlotMap(CROSS_SLOT);
   if (session.transport.kind !== 'own' && groups.definitions.keepsOut(replica.keyspace, slots)) {
     if (session.transport.kind === 'socket') return held.forSlotMap(NO_USERS);
@@ -194,7 +198,10 @@ export function refuseQueued(
     command.kind === 'local'
       ? NO_SLOT
       : slotOfKeys(command, args, slots, session.transaction?.db ?? session.db);
-  if (slot === SEVERAL_SLOTS) return groups.store.hasCaughtUp ? CROSS_SLOT : null;
+  if (slot === SEVERAL_SLOTS)
+    return groups.store.hasCaughtUp && !groups.crossGroup.rejoins(session, command, args)
+      ? CROSS_SLOT
+      : null;
   if (session.isStandalone && slot === NO_SLOT && !slots.servesAll) {
     if (policyOf(command) !== null) return ALL_KEYS_IN_TRANSACTION;
     return keylessScriptRefusal(keyspace, command, args);

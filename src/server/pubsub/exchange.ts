@@ -173,7 +173,10 @@ export class Exchange implements PubSubEvents {
 
   /** Shard messages cross only for plain clients, who may have subscribed at any node. */
   crossesGroups(kind: Message['kind']): boolean {
-    return kind === 'channel' || nodeProxies(this.#server.config.settings);
+    const { config, node } = this.#server;
+    if (kind === 'channel' || nodeProxies(config.settings)) return true;
+    // A script or transaction on automatically placed keys runs outside the group of its shard channel.
+    return node.replica?.keyspace.slots?.rules?.hasAutomatic === true;
   }
 
   /**

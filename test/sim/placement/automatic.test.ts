@@ -1,6 +1,10 @@
 import t from 'tap';
 import { rulesConflict } from '../../../src/slots/directory.ts';
+import { slotOfKey } from '../../../src/slots/key-slot.ts';
 import { exec, pipeline, threeGroups } from '../cross-group/three-groups.ts';
+import { ShardedCluster } from '../groups/sharded-cluster.ts';
+import { Simulation } from '../machine/sim-world.ts';
+import { PlainClient, STANDALONE } from '../standalone/plain-client.ts';
 import { rule } from './fixture.ts';
 
 const ADD_JOB = `local id = redis.call('INCR', KEYS[1])
@@ -69,6 +73,8 @@ t.test('a cluster client is served where it expects the keys, and hash tags hold
   client.call('MSET', 'q:{a}', 1, '{a}', 2, '{q:id}:lock', 3);
   addJobs('q:');
   t.same(prefixes(), ['q:']);
+  let twin = 0;
+  while (slotOfKey(`${twin}`) !== slotOfKey('q:x')) twin++;
   t.same(s.call(s.leader(2), 'MGET', 'q:{a}', '{a}'), ['1', '2']);
   for (const [i, node] of s.nodes.entries()) {
     const aware = connect(node, node.address.port);
@@ -76,6 +82,9 @@ t.test('a cluster client is served where it expects the keys, and hash tags hold
     t.same(aware.call('MGET', 'q:id', '{q:id}:lock'), ['40', '3']);
     t.equal(aware.call('WATCH', 'q:n'), 'OK');
     t.same(exec(aware, ['INCR', 'q:n']), [i + 1]);
+    t.equal(aware.call('MSET', 'q:x', i, twin, i), 'OK');
+    t.same(exec(aware, ['MGET', 'q:x', twin], ['DEL', 'q:x', twin]), [[`${i}`, `${i}`], 2]);
+    t.match(aware.call('MGET', 'q:x', 'other'), /^-CROSSSLOT/);
   }
 });
 
@@ -111,6 +120,34 @@ t.test("a cluster client's cache hears of keys that have been placed elsewhere",
   s.pass(3000);
   const survivors = caches.filter((_, i) => s.nodes[(i >> 1) % s.nodes.length] !== holder);
   for (const cache of survivors) t.ok(heard(cache).includes(null), 'so does a lost leader');
+});
+
+t.test('a shard message leaves the group of a rule, also without a standalone port', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 1 }));
+  const node = s.start(1, STANDALONE).node(0);
+  s.form([1, 1]);
+  const client = new PlainClient(s.simulation, node);
+  client.call('MSET', ...Array.from({ length: 100 }, (_, i) => [`{b}${i}`, 1]).flat());
+  const key = [...'abcdef']
+    .map((name) => `q:${name}`)
+    .find((one) => s.view(node).serves(slotOfKey(one)));
+  for (let i = 0; i < 100; i++) {
+    client.call('EVAL', ADD_JOB, 2, 'q:id', 'q:wait', 'q:');
+    s.pass(40);
+  }
+  t.notOk(s.view(node).serves(s.view(node).slotOf(0, key)));
+  const [listener, sender] = [0, 1].map(
+    () => new PlainClient(s.simulation, node, node.address.port),
+  );
+  listener.call('SSUBSCRIBE', `{${key}}news`);
+  sender.call(
+    'EVAL',
+    "redis.call('SPUBLISH', KEYS[2], redis.call('INCR', KEYS[1]))",
+    2,
+    key,
+    `{${key}}news`,
+  );
+  t.same(listener.next(), ['smessage', `{${key}}news`, '1']);
 });
 
 t.test("an operator's choice stands", async (t) => {

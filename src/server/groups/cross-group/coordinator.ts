@@ -3,6 +3,7 @@ import { SECOND_LEVEL } from '../../../base/feature-level.ts';
 import type { Command, DataCommand } from '../../../commands/command.ts';
 import type { CommandTable } from '../../../commands/command-table.ts';
 import type { KeyName } from '../../../commands/cross-group/format.ts';
+import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
 import type { Args } from '../../../resp/args.ts';
 import { isError, OK, type Reply } from '../../../resp/reply.ts';
 import { SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
@@ -119,6 +120,13 @@ export class Coordinator implements Cluster, Destination {
     if (!isStandaloneClient(session) && kind !== 'own' && !isSearch) return false;
     const { store } = this.#others;
     return (this.#host.node.level > SECOND_LEVEL || store.isAwaited) && !store.isApart;
+  }
+
+  /** Whether a cluster client's keys hash to one slot, so that an automatic rule may have parted them. */
+  rejoins({ transport }: Session, command: Command, args: Args): boolean {
+    const { view, isApart } = this.#others.store;
+    if (transport.kind !== 'socket' || view?.rules?.hasAutomatic !== true || isApart) return false;
+    return slotOfCommand(this.#host.table, command, args, null, 0) >= 0;
   }
 
   /** `slot`, or {@link SEVERAL_SLOTS} if the command is for the coordinator although it names only one. */

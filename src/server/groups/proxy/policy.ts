@@ -34,6 +34,7 @@ interface PolicyParts {
   /** Runs the commands that are not confined to one slot. */
   readonly coordinator: Destination & {
     serves(session: Session, command: Command): boolean;
+    rejoins(session: Session, command: Command, args: Args): boolean;
     slotFor(session: Session, command: DataCommand, args: Args, slot: number): number;
   };
   /** Runs those for which each group answers for its keys, such as KEYS or DBSIZE. */
@@ -83,13 +84,20 @@ export class ForwardingPolicy implements SlotRouting {
     return policyOf(command) !== null && !this.#store.isApart;
   }
 
+  #isCoordinated({ session, command }: PendingReply, body: Buffer): boolean {
+    const { coordinator } = this.#parts;
+    return (
+      coordinator.serves(session, command) ||
+      coordinator.rejoins(session, command, decodeCommand(body))
+    );
+  }
+
   wants(pending: PendingReply, body: Buffer, wasRefused: boolean): boolean {
     const { view, isAwaited } = this.#store;
     if (view === null && !isAwaited) return false;
     if (pending.slot === NO_SLOT || wasRefused || pending.rulesVersion !== view?.rulesVersion)
       this.#findSlot(pending, body, view);
-    if (pending.slot === SEVERAL_SLOTS)
-      return this.#parts.coordinator.serves(pending.session, pending.command);
+    if (pending.slot === SEVERAL_SLOTS) return this.#isCoordinated(pending, body);
     if (pending.slot === NO_SLOT) return this.#isForAllGroups(pending);
     return wasRefused || this.proxiesSlot(pending.session, pending.slot);
   }
@@ -102,7 +110,7 @@ export class ForwardingPolicy implements SlotRouting {
     if ((wasRefused || pending.rulesVersion !== view.rulesVersion) && pending.slot >= 0)
       this.#findSlot(pending, command.body, view);
     const { slot, session } = pending;
-    if (slot === SEVERAL_SLOTS && coordinator.serves(session, pending.command)) return coordinator;
+    if (slot === SEVERAL_SLOTS && this.#isCoordinated(pending, command.body)) return coordinator;
     if (this.#isForAllGroups(pending)) return allGroups;
     if (slot === SEVERAL_SLOTS && this.#store.view !== null && view.rulesVersion > 0)
       return CROSS_SLOT;

@@ -1,4 +1,5 @@
 import type { Prng } from '../../../../../src/base/prng.ts';
+import { slotOfKey } from '../../../../../src/slots/key-slot.ts';
 import { automaticRules } from '../../../../../src/slots/placement.ts';
 import { Connection, type Words } from '../../connection.ts';
 import { inTime } from '../standalone.ts';
@@ -19,6 +20,8 @@ const READ = `
 class Tallies extends Spread {
   readonly #prefix = `tally:${this.keys[0].split(':')[1]}:`;
   #acknowledged = 0;
+  /** As a key, it has the same hash as the cached one, and no rule. */
+  #twin = 0;
 
   override get reads(): Words[] {
     const names = ['total', ...Array.from({ length: PARTS }, (_, i) => i)];
@@ -59,7 +62,9 @@ class Tallies extends Spread {
       push,
     });
     const tracking = ['CLIENT', 'TRACKING', 'ON', ...(random.chance(0.5) ? ['BCAST'] : [])];
-    const results = await reader.send([['HELLO', '3'], tracking, ['GET', key]]);
+    while (slotOfKey(`${this.#twin}`) !== slotOfKey(key)) this.#twin++;
+    const read = random.chance(0.5) ? ['GET', key] : ['MGET', key, `${this.#twin}`];
+    const results = await reader.send([['HELLO', '3'], tracking, read]);
     const [{ node }] = results;
     if (results.every(hasSucceeded) && hasSucceeded(await writer.call('SET', key, '1'))) {
       const isSettled = () => !isCached || !reader.isOpen || !node.isVoter;
