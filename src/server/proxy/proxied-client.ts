@@ -130,6 +130,10 @@ export class ProxiedClient implements Transport, RemoteClient {
     this.session.remote = this;
   }
 
+  get source(): RemoteClient['source'] {
+    return { origin: this.#link.from, id: this.#id };
+  }
+
   get isOfAnyGroup(): boolean {
     return this.#link.from >= FIRST_FOREIGN_NODE;
   }

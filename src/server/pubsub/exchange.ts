@@ -51,6 +51,7 @@ interface ExchangeHost {
   readonly statistics: { readonly observer: { readonly execution: Execution } };
   readonly clients: Clients;
   readonly access: Pick<Access, 'rights'>;
+  readonly groups: { readonly links: { hasOrigin(origin: number): boolean } };
   readonly events: ServerEvents;
 }
 
@@ -109,6 +110,7 @@ export class Exchange implements PubSubEvents {
       now: () => server.now(),
       execution: () => server.statistics.observer.execution,
       termAt: (index) => server.node.replica?.raft.termAt(asLogIndex(index)),
+      isOwnOrigin: (origin) => server.groups.links.hasOrigin(origin),
       placementRules: () => server.node.replica?.keyspace.slots?.rules ?? null,
       observe: (isWanted) => {
         this.observers.set(this.tracking, isWanted);

@@ -70,6 +70,7 @@ interface TrackingHost {
   now(): number;
   execution(): Execution;
   termAt(index: number): number | undefined;
+  isOwnOrigin(origin: number): boolean;
   placementRules(): RuleTable | null;
   /** The first client begins, or the last one ends. */
   observe(isWanted: boolean): void;
@@ -295,10 +296,18 @@ export class Tracking implements LocalTracking, KeyObserver {
   silentWriter(how: KeyChange): Session | undefined {
     if (NOT_BY_CLIENT.includes(how)) return undefined;
     const { pending, observation, index } = this.#host.execution();
-    if (pending !== null) return (observation & NO_LOOP) !== 0 ? pending.session : undefined;
+    if (pending !== null)
+      return (observation & NO_LOOP) !== 0 ? this.#clientOf(pending.session) : undefined;
     const write = this.#proxiedWrites.get(index);
     if (write === undefined || write.term !== this.#host.termAt(index)) return undefined;
     return this.#host.client(write.client);
+  }
+
+  /** A client whose command this node has coordinated has a second session here, as if it were proxied. */
+  #clientOf(session: Session): Session {
+    const source = session.remote?.source;
+    const isOwn = source !== undefined && this.#host.isOwnOrigin(source.origin);
+    return (isOwn && this.#host.client(source.id)) || session;
   }
 
   /** The leader has appended the write of a NOLOOP client of this node. */
@@ -312,7 +321,8 @@ export class Tracking implements LocalTracking, KeyObserver {
     const readers = this.#table.take(key);
     if (readers === undefined) return;
     for (const session of readers) {
-      if (session !== except && !this.#broadcast.has(session)) this.#tell(session, [key]);
+      const isWriter = except !== undefined && this.#clientOf(session) === except;
+      if (!isWriter && !this.#broadcast.has(session)) this.#tell(session, [key]);
     }
   }
 

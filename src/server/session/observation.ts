@@ -45,6 +45,8 @@ export interface RemoteClient {
   readonly isOfAnyGroup: boolean;
   /** By sending its command, its node has completed a majority that follows this leader. */
   readonly confirmsLeader: boolean;
+  /** The origin that its link names in entries, and its session's id at its own node. */
+  readonly source: { readonly origin: number; readonly id: number };
   /** Its session's id at the other end of this link; 0: it came over another. */
   idOn(link: object): number;
   /** Its node's link is closed, and that node has not opened another: it may be dead. */

@@ -79,6 +79,24 @@ t.test(
   },
 );
 
+t.test("NOLOOP hides a script's write from its client at the key's leader", async (t) => {
+  for (const mode of [[], ['BCAST']]) {
+    const cache = connect(s.leader(0));
+    pipeline(cache, [
+      ['HELLO', 3],
+      ['CLIENT', 'TRACKING', 'ON', 'NOLOOP', ...mode],
+    ]);
+    cache.call('GET', 'b');
+    cache.call('EVAL', "redis.call('set', 'b', 1) redis.call('get', 'b')", 1, 'b');
+    cache.call('SET', 'b', 2);
+    t.same([cache.call('GET', 'b'), cache.pushes], ['2', []]);
+    client.call('SET', 'b', 3);
+    s.pass(100);
+    t.same(cache.pushes, [['invalidate', ['b']]]);
+    cache.close();
+  }
+});
+
 t.test('a script that fails on nil finds many keys in few runs', async (t) => {
   client.call('MSET', ...MANY.slice(0, 2000).flatMap((_, i) => [`k${i}`, 2]));
   const source =

@@ -70,7 +70,8 @@ export class GroupLink extends Link {
   readonly #group: string;
   readonly #locator: Locator;
   readonly #events: GroupLinkEvents;
-  readonly #node: number;
+  /** A random number, which stands for this node in the entries of that group. */
+  readonly origin: number;
   readonly #incarnation: number;
   /** What the group had applied when it was last heard. */
   applied = 0;
@@ -104,7 +105,7 @@ export class GroupLink extends Link {
     this.#group = group;
     this.#locator = new Locator(() => calls.addresses(group));
     this.#events = events;
-    this.#node = FIRST_FOREIGN_NODE + (host.world.random.uint32() >>> 1);
+    this.origin = FIRST_FOREIGN_NODE + (host.world.random.uint32() >>> 1);
     this.#incarnation = host.world.random.uint32();
     this.usedAt = host.now();
     this.readyAt = this.usedAt;
@@ -307,7 +308,7 @@ export class GroupLink extends Link {
   }
 
   #upgrade(connection: Connection): void {
-    const origin = [`${this.#node}`, `${this.#incarnation}`];
+    const origin = [`${this.origin}`, `${this.#incarnation}`];
     connection.send(
       ['RAFT.SLOTS', 'PROXY', this.#calls.linkName(this.#group), ...origin],
       (reply) => {

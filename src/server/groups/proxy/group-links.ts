@@ -46,6 +46,11 @@ export class GroupLinks {
     return link;
   }
 
+  /** Whether one of these links has that origin. A leader may have one to itself. */
+  hasOrigin(origin: number): boolean {
+    return [...this.#links.values()].some((link) => link.origin === origin);
+  }
+
   /** Returns why the link to this group is down, if it is. */
   failureOf(group: string): string | undefined {
     const link = this.#links.get(group);
