@@ -34,7 +34,9 @@ const histogram: LocalCommand = subcommand({
   run({ node, table }, args) {
     const times = node.observer.times();
     const rows: [Reply, Reply][] = [];
-    for (const name of args.count > 2 ? namesOf(readStrings(args, 2)) : times.keys()) {
+    // Nodes append entries of their own at any time. Those are listed only if they are asked for.
+    const all = [...times.keys()].filter((name) => !name.startsWith('raft.') || table.get(name));
+    for (const name of args.count > 2 ? namesOf(readStrings(args, 2)) : all) {
       const found = times.get(name);
       if (found === undefined) continue;
       const distribution = new MapReply(found.distribution);
