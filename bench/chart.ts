@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { meetsBar, type Ratio, readRatios } from './compare/ratios.ts';
+import { line, svg, text } from './kit/svg.ts';
 
 /**
  * Draws ratios as an SVG chart: `node dist/bench/chart.js RATIOS.json CHART.svg`. The file is an array of
@@ -14,16 +15,6 @@ const CHAR_WIDTH = 7.2;
 const NUMBERS_WIDTH = 170;
 const MIN_PLOT_WIDTH = 300;
 const MAX_TICKS = 9;
-
-const STYLE = `
-text { font: 13px system-ui, "Segoe UI", Helvetica, Arial, sans-serif; fill: #1f2328 }
-.heading { font-weight: 600 } .faint { fill: #59636e } .paper { fill: #fff }
-.grid { stroke: #dde2e7 } .peer { stroke: #59636e } .bar { stroke: #1f2328; stroke-width: 2.5 }
-.met { fill: #3b82d6 } .missed { fill: #e07b1a }
-@media (prefers-color-scheme: dark) {
-  text { fill: #e6edf3 } .faint { fill: #9ba5b0 } .paper { fill: #0d1117 }
-  .grid { stroke: #2b323b } .peer { stroke: #9ba5b0 } .bar { stroke: #e6edf3 }
-}`;
 
 /** Where ratios lie: the plot spans the powers of two from `low` to `high`. */
 interface Axis {
@@ -42,15 +33,6 @@ function axisFor(rows: readonly Ratio[]): Axis {
   const x = (ratio: number): number =>
     Math.round(left + ((right - left) * (Math.log2(ratio) - low)) / (high - low));
   return { low, high, right: Math.round(right), x };
-}
-
-function text(x: number, y: number, content: string, kind = '', anchor = 'start'): string {
-  const escaped = content.replace(/[&<>]/g, (char) => `&#${char.charCodeAt(0)};`);
-  return `<text x="${x}" y="${y + 15}" class="${kind}" text-anchor="${anchor}">${escaped}</text>`;
-}
-
-function line(x: number, top: number, bottom: number, kind: string): string {
-  return `<path d="M${x} ${top}V${bottom}" class="${kind}"/>`;
 }
 
 function drawRow(row: Ratio, y: number, { x, right }: Axis): string[] {
@@ -97,15 +79,7 @@ function draw(rows: readonly Ratio[]): string {
   }
   parts.push(text(MARGIN, y, 'The peer is at 1. An upright stroke marks the goal.', 'faint'));
   const [width, height] = [axis.right + NUMBERS_WIDTH, y + ROW + MARGIN];
-  const size = `width="${width}" height="${height}"`;
-  return `<svg xmlns="http://www.w3.org/2000/svg" ${size} viewBox="0 0 ${width} ${height}" role="img">
-<title>The speed of balsa, as a multiple of that of its peers</title>
-<style>${STYLE}
-</style>
-<rect ${size} rx="6" class="paper"/>
-${parts.join('\n')}
-</svg>
-`;
+  return svg('The speed of balsa, as a multiple of that of its peers', width, height, parts);
 }
 
 try {

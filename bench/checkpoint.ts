@@ -4,7 +4,7 @@ import { RespClient } from '../test/support/resp-client.ts';
 import { batchOf, Pipeline } from './compare/pipeline.ts';
 import { percentile } from './kit/statistics.ts';
 import { cpuSeconds, residentBytes } from './kit/usage.ts';
-import { fill, keyOf, SteadyWrites } from './loads/steady.ts';
+import { fill, keyOf, steadyWrites } from './loads/steady/writes.ts';
 
 /**
  * The cost of checkpoints: KEYS keys of 16 bytes with 64-byte values; latency of RATE writes a
@@ -47,7 +47,7 @@ function show(name: string, text: string): void {
   console.log(`${name.padEnd(42)} ${text}`);
 }
 
-function latencies(name: string, sorted: readonly number[]): number {
+function latencies(name: string, sorted: ArrayLike<number>): number {
   const p99 = percentile(sorted, 0.99);
   const figures = [0.5, 0.99, 0.999, 1].map((p) => percentile(sorted, p).toFixed(2)).join(' / ');
   show(name, `p50/p99/p99.9/max ms ${figures}  (${sorted.length} writes)`);
@@ -62,7 +62,7 @@ async function underLoad(node: RealNode, client: RespClient): Promise<void> {
   const watch = setInterval(() => {
     most = Math.max(most, residentBytes(pid));
   }, 50);
-  const load = new SteadyWrites(node.port, { perSecond: RATE, connections: 20, keys: KEYS });
+  const load = steadyWrites(node.port, { perSecond: RATE, connections: 20, keys: KEYS });
   await sleep(200);
   load.start();
   await sleep(2000);

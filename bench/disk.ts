@@ -5,7 +5,7 @@ import { type Peer, startRedis } from './compare/peers.ts';
 import { batchOf, Pipeline } from './compare/pipeline.ts';
 import { cpuSeconds, residentBytes, writtenBytes } from './kit/usage.ts';
 import { DiskPeaks, directoryBytes, writeValues } from './loads/disk-use.ts';
-import { keyOf } from './loads/steady.ts';
+import { keyOf } from './loads/steady/writes.ts';
 
 /**
  * Disk use under writes at full speed, while a node joins, and after mass deletion; beside a Redis 8

@@ -4,7 +4,7 @@ import { launchRedis } from '../test/support/launch.ts';
 import { freePort, RealCluster, temporaryFolder } from '../test/support/real-cluster.ts';
 import { RespClient } from '../test/support/resp-client.ts';
 import { percentile } from './kit/statistics.ts';
-import { fill, keyOf, SteadyWrites } from './loads/steady.ts';
+import { fill, keyOf, steadyWrites } from './loads/steady/writes.ts';
 
 /**
  * A large dataset in one node and in one redis-server: how long a start from the snapshot takes, and how
@@ -43,7 +43,7 @@ async function save(client: RespClient): Promise<void> {
 }
 
 async function pauses(port: number, client: RespClient): Promise<string> {
-  const writes = new SteadyWrites(port, { perSecond: RATE, connections: 8, keys: KEYS });
+  const writes = steadyWrites(port, { perSecond: RATE, connections: 8, keys: KEYS });
   writes.start();
   await sleep(WARM_UP);
   const waits: number[] = [];

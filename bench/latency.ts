@@ -1,82 +1,123 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { inCheckout, ROOT } from '../test/checkout.ts';
 import { skipWithoutRedis8 } from '../test/support/redis-8.ts';
-import { RespClient } from '../test/support/resp-client.ts';
-import { requestsPerSecond } from './compare/peers.ts';
 import { meetsBar, type Ratio, recordRatios } from './compare/ratios.ts';
-import { countFrom, SCALE, syncedBalsa, syncedRedis } from './compare/sides.ts';
-import { percentile } from './kit/statistics.ts';
-import { fill, SteadyWrites } from './loads/steady.ts';
+import { countFrom } from './compare/sides.ts';
+import { median } from './kit/statistics.ts';
+import { measureLater, measureStart } from './latency/parts.ts';
+import { Run, rounded } from './latency/run.ts';
+import { balsaSubjects, REDIS, type Subject } from './latency/subjects.ts';
+import { measureTimeline, type Series } from './latency/timeline.ts';
+import { drawTimeline } from './latency/timeline-chart.ts';
 
 /**
- * Latency of SET at 50 clients and half of what the cluster can take, snapshots included; then that of
- * Redis 8 with `appendfsync always`, at the same rate. It counts from when a write was due.
- * It lasts until the leader has taken a snapshot and cut its log, and at least TIME=60 seconds.
- * RATE=writes a second, NODES=3, SCALE=10 (keys).
+ * Tail latency of the web mix, beside Redis 8 with `appendfsync always`. Requests are sent on schedule from a
+ * new cluster's first one, and count from when they were due. CONTRIBUTING.md lists the parts and their options.
  */
-const BAR = 2;
+const ALL_PARTS = ['first', 'failover', 'later', 'timeline'];
+const PARTS: string[] = listFrom('PARTS', ALL_PARTS);
+const MEGABYTES: number[] = listFrom('MEGABYTES', ['100', '1000']).map(Number);
+const ROUNDS: number = countFrom('ROUNDS', 5);
 const TIME: number = countFrom('TIME', 60);
-const NODES: number = countFrom('NODES', 3);
-const KEYS: number = 100_000 * SCALE;
-const FULL_LOAD = { test: 'set', clients: 50, pipeline: 1, requests: 150_000 } as const;
-const WARM_UP = 2000;
-const LOOK_MS = 2000;
+const KILL_AT: number = countFrom('KILL_AT', Math.ceil((4 * TIME) / 3));
+/** The mix fills the log in about two minutes, so by default every node takes a snapshot in this time. */
+const LATER: number = countFrom('LATER', Math.ceil(2.5 * TIME));
+const PHASE: number = countFrom('PHASE', Math.ceil(TIME / 3));
+const CLIENT_WARM_UP_SECONDS = 3;
+const BESIDE_REDIS = "p99 of the web mix, as a multiple of Redis's";
+const BESIDE_BEFORE = 'p99 after an election, as a multiple of that before';
 
-/** Writes until `waiting` is over. Returns the p99, and the milliseconds that it took. */
-async function measure(
-  name: string,
-  { port, perSecond }: { readonly port: number; readonly perSecond: number },
-  waiting: () => Promise<unknown>,
-): Promise<{ readonly p99: number; readonly took: number }> {
-  await fill(port, KEYS);
-  const writes = new SteadyWrites(port, { perSecond, connections: FULL_LOAD.clients, keys: KEYS });
-  writes.start();
-  await sleep(WARM_UP);
-  const from = performance.now();
-  await waiting();
-  writes.stop();
-  const took = performance.now() - from;
-  const sorted = writes.between(from, from + took);
-  const [median, p99, most] = [0.5, 0.99, 1].map((p) => percentile(sorted, p).toFixed(2));
-  const load = `${perSecond}/s for ${Math.round(took / 1000)} s`;
-  console.log(`${name}, ${load}: median ${median}, p99 ${p99}, longest ${most} ms`);
-  return { p99: Number(p99), took };
+function listFrom(name: string, usual: string[]): string[] {
+  return process.env[name]?.match(/[^\s,]+/g) ?? usual;
 }
 
-async function logIsCut(port: number): Promise<void> {
-  const client = await RespClient.connect(port);
-  const entries = async (): Promise<number> =>
-    Number(/raft_log_entries:(\d+)/.exec(String(await client.ok('INFO', 'raft')))?.[1]);
-  for (let before = 0, now = await entries(); now >= before; now = await entries()) {
-    before = now;
-    await sleep(LOOK_MS);
+/** Measures each subject once in every round, and reverses their order between rounds. */
+async function inRounds<T>(
+  subjects: readonly Subject[],
+  measure: (subject: Subject) => Promise<T>,
+): Promise<T[][]> {
+  const runs = subjects.map((subject) => ({ subject, results: [] as T[] }));
+  for (let round = 0; round < ROUNDS; round++) {
+    console.log(`-- round ${round + 1} of ${ROUNDS}`);
+    for (const { subject, results } of round % 2 === 0 ? runs : runs.toReversed())
+      results.push(await measure(subject));
   }
-  client.close();
+  return runs.map(({ results }) => results);
+}
+
+function conclude(
+  group: string,
+  label: string,
+  bar: number,
+  ratios: readonly number[],
+  detail = '',
+): void {
+  const row: Ratio = { group, label, bar, ratio: median(ratios), better: 'lower' };
+  const verdict = `bar ${bar} ${meetsBar(row) ? 'ok' : 'ABOVE'}`;
+  console.log(
+    `== ${label}: ${rounded(row.ratio)} times, ${verdict} (rounds: ${ratios.map(rounded).join(' ')}${detail})`,
+  );
+  recordRatios([row]);
+}
+
+function compare(
+  label: string,
+  bar: number,
+  ours: readonly number[],
+  redis: readonly number[],
+): void {
+  const ratios = ours.map((p99, round) => p99 / redis[round]);
+  const detail = `; p99 ${rounded(median(ours))} ms, Redis ${rounded(median(redis))} ms`;
+  conclude(BESIDE_REDIS, label, bar, ratios, detail);
+}
+
+async function startAndFailover(subjects: readonly Subject[]): Promise<void> {
+  const peers = PARTS.includes('first') ? [REDIS] : [];
+  const results = await inRounds([...subjects, ...peers], (subject) =>
+    measureStart(subject, TIME, PARTS.includes('failover') ? KILL_AT : null),
+  );
+  const firsts = results.map((rounds) => rounds.map(({ first }) => first));
+  for (const [i, { name }] of subjects.entries()) {
+    if (peers.length > 0)
+      compare(`first ${TIME} s, ${name}`, 10, firsts[i], firsts[subjects.length]);
+    const ratios = results[i].flatMap(({ failover }) => failover ?? []);
+    if (ratios.length > 0) conclude(BESIDE_BEFORE, `failover, ${name}`, 3, ratios);
+  }
+}
+
+async function later(subjects: readonly Subject[], megabytes: number): Promise<void> {
+  const [redis, ...ours] = await inRounds([REDIS, ...subjects], (subject) =>
+    measureLater(subject, megabytes, { warmUp: PHASE, seconds: LATER }),
+  );
+  for (const [i, { name }] of subjects.entries())
+    compare(`later, ${megabytes} MB, ${name}`, 4, ours[i], redis);
+}
+
+async function timeline(subjects: readonly Subject[]): Promise<void> {
+  const file = process.env['CHART'] || inCheckout('tmp/latency.svg');
+  mkdirSync(path.dirname(file), { recursive: true });
+  const series: Series[] = [];
+  for (const subject of [REDIS, ...subjects]) series.push(await measureTimeline(subject, PHASE));
+  writeFileSync(file, drawTimeline(series, PHASE));
+  console.log(`== The chart is in ${file}`);
 }
 
 async function main(): Promise<void> {
-  const balsa = await syncedBalsa(NODES);
-  const half = (): number => Math.round(requestsPerSecond(balsa.port, FULL_LOAD) / 2);
-  // The first load warms the nodes up.
-  half();
-  const perSecond = countFrom('RATE', half());
-  const ours = await measure('balsa', { ...balsa, perSecond }, () =>
-    Promise.all([sleep(TIME * 1000), logIsCut(balsa.port)]),
+  if (!PARTS.every((part) => ALL_PARTS.includes(part)))
+    throw new Error(`PARTS=${PARTS} has an unknown part. Choose from ${ALL_PARTS.join(', ')}`);
+  if (!MEGABYTES.every((size) => size > 0))
+    throw new Error(`MEGABYTES=${process.env['MEGABYTES']} is not a list of positive numbers`);
+  if (KILL_AT < TIME) throw new Error(`KILL_AT=${KILL_AT} must be at least TIME=${TIME}`);
+  const subjects = balsaSubjects(
+    listFrom('BUILDS', [ROOT]),
+    listFrom('RUNTIMES', [process.execPath]),
   );
-  await balsa.stop();
-  const redis = await syncedRedis();
-  const theirs = await measure('redis', { ...redis, perSecond }, () => sleep(ours.took));
-  await redis.stop();
-  const row: Ratio = {
-    group: "Latency, as a multiple of Redis's",
-    label: `p99 of SET at half load, ${NODES} ${NODES === 1 ? 'node' : 'nodes'}`,
-    ratio: ours.p99 / theirs.p99,
-    bar: BAR,
-    better: 'lower',
-  };
-  console.log(
-    `${row.label}: ${row.ratio.toFixed(1)}, bar ${BAR} ${meetsBar(row) ? 'ok' : 'ABOVE'}`,
-  );
-  recordRatios([row]);
+  // The client's own cold code must not count against the first subject.
+  await Run.during(REDIS, 0, (run) => run.watch(CLIENT_WARM_UP_SECONDS));
+  if (PARTS.includes('first') || PARTS.includes('failover')) await startAndFailover(subjects);
+  if (PARTS.includes('later')) for (const size of MEGABYTES) await later(subjects, size);
+  if (PARTS.includes('timeline')) await timeline(subjects);
 }
 
 const missing: string | false = skipWithoutRedis8();

@@ -6,7 +6,7 @@ import { RealCluster, type RealNode, SERVER } from '../test/support/real-cluster
 import { countFrom } from './compare/sides.ts';
 import { percentile } from './kit/statistics.ts';
 import { cpuSeconds } from './kit/usage.ts';
-import { SteadyWrites } from './loads/steady.ts';
+import { steadyWrites } from './loads/steady/writes.ts';
 
 /**
  * Overwrites 10 MB on two new clusters of three nodes with default settings. One has a dead follower, and the
@@ -42,20 +42,21 @@ async function measure(kind: 'dead' | 'slow', cluster: RealCluster): Promise<num
   const [leader, follower] = [await cluster.leader(), await cluster.follower()];
   if (kind === 'dead') await follower.stop('SIGKILL');
   else throttle(follower);
-  const writes = new SteadyWrites(leader.port, LOAD);
+  const writes = steadyWrites(leader.port, LOAD);
   const cpu = cpuSeconds(leader.pid);
   writes.start();
   await sleep(TIME * 1000);
   writes.stop();
   const stopped = performance.now();
   const sorted = writes.between(0, stopped);
-  const rate = (sorted.length * VALUE_BYTES) / 1e6 / TIME;
+  const hasErrors = writes.errors.size > 0 || writes.interruptions > 0;
+  const rate = (writes.answered * VALUE_BYTES) / 1e6 / TIME;
   const [p99, longest] = [0.99, 1].map((share) => percentile(sorted, share).toFixed(0));
   console.log(
     `${kind}: ${rate.toFixed(2)} MB/s, cold p99 ${p99} ms, longest ${longest} ms, ` +
-      `${(cpuSeconds(leader.pid) - cpu).toFixed(1)} s of the leader's CPU${writes.hasErrors ? ', ERRORS' : ''}`,
+      `${(cpuSeconds(leader.pid) - cpu).toFixed(1)} s of the leader's CPU${hasErrors ? ', ERRORS' : ''}`,
   );
-  if (writes.hasErrors) process.exitCode = 1;
+  if (hasErrors) process.exitCode = 1;
   if (kind === 'slow') {
     await sleep(1000);
     const status = ['cluster', 'status', `127.0.0.1:${leader.port}`];

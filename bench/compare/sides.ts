@@ -70,12 +70,16 @@ export async function syncedRedis(more: readonly string[] = []): Promise<Side> {
 }
 
 /** A balsa cluster with its default settings, and OPTIONS='more options of the nodes'. */
-export async function syncedBalsa(nodes: number, program?: string): Promise<Side> {
+export async function syncedBalsa(
+  nodes: number,
+  program?: string,
+): Promise<Side & { readonly cluster: RealCluster }> {
   const options = (process.env['OPTIONS'] ?? '').split(' ').filter((word) => word !== '');
   const cluster = await RealCluster.start(nodes, options, null, program);
   const leader = await cluster.leader();
   const all = [leader, ...cluster.nodes.filter((node) => node !== leader)];
   return {
+    cluster,
     port: leader.port,
     pids: all.map((node) => node.pid),
     stop: () => cluster.stop(),

@@ -3,7 +3,7 @@ import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { logFiles, nodeFiles } from '../../raftlog/index.ts';
 import { batchOf, Pipeline } from '../compare/pipeline.ts';
-import { keyOf } from './steady.ts';
+import { keyOf } from './steady/writes.ts';
 
 const SAMPLE_MS = 20;
 const CONNECTIONS = 4;
