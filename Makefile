@@ -55,7 +55,7 @@ PROGRAM_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen exa
 PREVIOUS = $(CURDIR)/tmp/balsa-$(shell git rev-parse --short --verify '$(FROM)^{commit}')
 
 .PHONY: help cluster cluster-clean build lint test bench bench-against bench-check swarm swarm-cover sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-cross jepsen-matrix
-.PHONY: compile test-costs check-release conformance-json damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
+.PHONY: soak compile test-costs check-release conformance-json damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
 
 help:  ## prints this
 	@echo 'make TARGET [NAME=value ...]'
@@ -185,6 +185,9 @@ apps: build  ## Sidekiq, Celery, RQ, BullMQ, HAProxy and more through failovers 
 	  sh -c 'ip link set lo up && $(SUITE) --jobs 1 -t 0 $(filter $(APPS),$(TESTS))'
 
 applications: apps
+
+soak: build  ## three real nodes under mixed load and faults; fails on a loss or a leak (Linux; MINUTES=60 RATE=4000 EVERY=180)
+	@node --enable-source-maps dist/test/soak/main.js
 
 jepsen: build  ## real nodes, real partitions, and a verdict (TIME=60 WORKLOAD= FAULTS= SEED=; HELP=yes tells all)
 	@$(JEPSEN) $(if $(HELP),--help)

@@ -143,6 +143,7 @@ const ENTRY_POINTS: readonly string[] = [
   'raftlog/index.ts',
   'test/engines/main.ts',
   'test/jepsen/main.ts',
+  'test/soak/main.ts',
   'test/sim/shipped/rewrite.ts',
   'test/sim/swarm/covering/main.ts',
   'test/sim/swarm/main.ts',

@@ -52,3 +52,7 @@ export function peakResidentBytes(pid: number): number {
 export function writtenBytes(pid: number): number {
   return field(read(pid, 'io'), 'write_bytes');
 }
+
+export function openDescriptors(pid: number): number {
+  return readdirSync(`/proc/${pid}/fd`).length;
+}

@@ -43,6 +43,8 @@ export class SteadyLoad {
   startedAt = 0;
   answered = 0;
   skipped = 0;
+  /** While this is set, requests are skipped instead of sent. */
+  isPaused = false;
   /** How often it had to look for the leader, and when it last found one. */
   interruptions = 0;
   resumedAt = 0;
@@ -137,7 +139,7 @@ export class SteadyLoad {
 
   #send(client: Client): void {
     const step = this.#clients.length;
-    if (this.#due - client.nextToAnswer > this.#maxBacklog) {
+    if (this.isPaused || this.#due - client.nextToAnswer > this.#maxBacklog) {
       if (client.nextToAnswer < client.nextToSend) return;
       for (; client.nextToSend < this.#due; client.nextToSend += step) this.skipped++;
       client.nextToAnswer = client.nextToSend;

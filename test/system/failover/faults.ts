@@ -73,7 +73,7 @@ export class Faults {
       PATIENCE,
     );
     this.transfers++;
-    await this.#whole();
+    await this.whole();
   }
 
   /**
@@ -90,19 +90,19 @@ export class Faults {
     onDeath();
     if (++this.kills % 2 === 1) await this.#cluster.leader(PATIENCE);
     await leader.start();
-    await this.#whole();
+    await this.whole();
   }
 
   /** Stops a node with SIGTERM and starts it again. Returns its exit code. */
   async restart(node: RealNode): Promise<number | null> {
     const code = await node.stop('SIGTERM');
     await node.start();
-    await this.#whole();
+    await this.whole();
     return code;
   }
 
   /** A node that is still replaying its log would stall all clients if it became leader. */
-  async #whole(): Promise<void> {
+  async whole(): Promise<void> {
     const areReady = async (): Promise<true | undefined> => {
       const now = await (await this.#cluster.leader()).info('raft');
       const isReady = (info: Record<string, string>): boolean =>
