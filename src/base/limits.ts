@@ -21,6 +21,10 @@ export interface Limits {
   readonly unmeasuredReplyBytes: number;
   /** With this many bytes on their way to a node, heartbeats also take its priority link. */
   readonly backlogBytes: number;
+  /** The time of a turn that clients with long pipelines share. Their further commands wait for the next. */
+  readonly turnMicroseconds: number;
+  /** Unanswered commands of a client whose writes are not applied yet, however cheap they are. */
+  readonly unappliedCommands: number;
 }
 
 /**
@@ -38,4 +42,6 @@ export const LIMITS: Limits = {
   proxiedBytes: 32 * MEGABYTE,
   unmeasuredReplyBytes: MEGABYTE,
   backlogBytes: 128 * 1024,
+  turnMicroseconds: 2000,
+  unappliedCommands: 65_536,
 };

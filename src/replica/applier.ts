@@ -65,7 +65,7 @@ import type { Waiter, Waiters } from './waiters.ts';
 
 const SKIPPED = new ErrorReply('ERR log entry skipped by raft.skip-entry');
 
-/** Entries applied between two looks at the clock. */
+/** The clock is read after this many entries, and after each one that may have taken long. */
 const SLICE_ENTRIES = 64;
 /** Entries with more may take long to apply, whatever their command. */
 const SMALL_BYTES = 1024;
@@ -100,6 +100,8 @@ export class Applier {
   #isWatched = false;
   readonly #stopwatch: Stopwatch;
   #isSmall = false;
+  /** The entry just applied is known to have been short. */
+  #wasShort = false;
   /** The command just run was slow, and the slow log waits for its words. */
   #isSlow = false;
   #term: Term = NO_TERM;
@@ -164,19 +166,26 @@ export class Applier {
   /** Applies up to `commit`, or less once `expired` says that the turn has been long enough. */
   apply(commit: LogIndex, expired: () => boolean): void {
     this.#isWatched = this.#journal.look();
+    const isOver = (): boolean => !this.#wasShort && expired();
     while (this.applied < commit) {
       const until = Math.min(commit, this.applied + SLICE_ENTRIES);
-      const isRead = this.#store.visit(this.applied + 1, until, (_index, buffer, start, end) => {
-        try {
-          this.#entry(buffer, start, end);
-        } catch (error) {
-          if (this.#isSkippable) this.#journal.crashed(this.#id);
-          throw error;
-        }
-      });
-      if (!isRead || expired()) return;
+      if (!this.#store.visit(this.applied + 1, until, this.#visit, isOver)) return;
+      if (this.applied < commit && expired()) return;
     }
   }
+
+  readonly #visit = (_index: number, buffer: Buffer, start: number, end: number): void => {
+    const { expired, expiredFields } = this.#keyspace;
+    this.#wasShort = true;
+    try {
+      this.#entry(buffer, start, end);
+    } catch (error) {
+      if (this.#isSkippable) this.#journal.crashed(this.#id);
+      throw error;
+    }
+    if (this.#keyspace.expired !== expired || this.#keyspace.expiredFields !== expiredFields)
+      this.#wasShort = false;
+  };
 
   get #id(): EntryId {
     return { index: this.applied, term: this.#term, chain: this.#chain };
@@ -380,6 +389,7 @@ export class Applier {
     this.#keyspace.narrator?.begins(command);
     const counted = unwrappedCommand(command, request);
     const startedAt = this.#stopwatch.start(counted, this.#isSmall);
+    if (startedAt >= 0) this.#wasShort = false;
     let reply: Reply;
     try {
       reply = isRestricted

@@ -8,6 +8,17 @@ import type { ReplicaEvents } from './replica-setup.ts';
  * behind it: with 8 ms, pipelines of 16 lost 5 % of the writes.
  */
 const SLICE_MICROSECONDS = 1000;
+/**
+ * While entries are left over, a slice is twice as long as all else since the last one, up to this.
+ * Otherwise long turns would admit more entries than they apply.
+ */
+const MAX_SLICE_MICROSECONDS = 8000;
+/** The cost of an entry is averaged over about so many, from slices of at least so many. */
+const AVERAGED_ENTRIES = 1024;
+const MIN_SAMPLE = 16;
+/** A plain command costs between these, with cold code the most. Costly ones are timed for each client. */
+const MIN_ENTRY_MICROSECONDS = 1;
+const MAX_ENTRY_MICROSECONDS = 50;
 
 /** An {@link Applier}, or what a witness has in its place. */
 export type EntryReader = Pick<Applier, 'applied' | 'apply' | 'continueAfter'>;
@@ -25,7 +36,12 @@ export class ApplyLoop {
   readonly #events: Pick<ReplicaEvents, 'timings'>;
   /** Requests another turn. */
   readonly #again: () => void;
-  #started = 0;
+  #sliceEnd = 0;
+  /** When the last slice ended, if it has left entries over. */
+  #interruptedAt: number = Number.POSITIVE_INFINITY;
+  #sampledEntries = 0;
+  /** What applying a plain entry has recently cost. */
+  entryMicroseconds: number = MAX_ENTRY_MICROSECONDS / 2;
   #delay: Timer | null = null;
   /** A delayed entry is due now. */
   #delayIsOver = false;
@@ -51,17 +67,33 @@ export class ApplyLoop {
       this.#runSlowly(commit);
       return;
     }
-    this.#started = this.#world.clock.microseconds();
-    this.#applier.apply(commit, () => this.#sliceIsOver());
-    this.#events.timings?.applied(this.#world.clock.microseconds() - this.#started);
+    const { clock } = this.#world;
+    const before = this.#applier.applied;
+    const started = clock.microseconds();
+    const owed = Math.min(2 * (started - this.#interruptedAt), MAX_SLICE_MICROSECONDS);
+    this.#sliceEnd = started + Math.max(SLICE_MICROSECONDS, owed);
+    this.#applier.apply(commit, this.#sliceIsOver);
+    const ended = clock.microseconds();
+    this.#events.timings?.applied(ended - started);
+    this.#sample(this.#applier.applied - before, ended - started);
+    this.#interruptedAt = Number.POSITIVE_INFINITY;
     if (this.#applier.applied < commit) {
+      this.#interruptedAt = ended;
       this.throttled++;
       this.#again();
     }
   }
 
-  #sliceIsOver(): boolean {
-    return this.#world.clock.microseconds() - this.#started > SLICE_MICROSECONDS;
+  readonly #sliceIsOver = (): boolean => this.#world.clock.microseconds() > this.#sliceEnd;
+
+  #sample(entries: number, microseconds: number): void {
+    if (entries < MIN_SAMPLE) return;
+    const each = Math.min(
+      Math.max(MIN_ENTRY_MICROSECONDS, microseconds / entries),
+      MAX_ENTRY_MICROSECONDS,
+    );
+    this.#sampledEntries = Math.min(this.#sampledEntries, AVERAGED_ENTRIES) + entries;
+    this.entryMicroseconds += ((each - this.entryMicroseconds) * entries) / this.#sampledEntries;
   }
 
   /** Test hook: one entry at a time, each after a delay. */

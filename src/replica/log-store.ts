@@ -312,8 +312,8 @@ export class LogStore implements LogSizes {
     return pieces;
   }
 
-  /** Calls `visitor` for each entry in order. False: it has stopped early, before a damaged one. */
-  visit(first: number, last: number, visitor: EntryVisitor): boolean {
+  /** Calls `visitor` for each entry in order, until `isOver`. False: it has met a damaged one. */
+  visit(first: number, last: number, visitor: EntryVisitor, isOver?: () => boolean): boolean {
     let index = first;
     while (index <= last && !this.cache.has(index)) {
       const until = this.cache.count > 0 ? Math.min(last, this.cache.first - 1) : last;
@@ -324,11 +324,13 @@ export class LogStore implements LogSizes {
       for (; index <= reached; index++) {
         const end = at + recordBytes(buffer, at);
         visitor(index, buffer, at, end);
+        if (isOver?.() === true) return true;
         at = end;
       }
     }
     for (; index <= last; index++) {
       visitor(index, this.cache.chunk(index), this.cache.start(index), this.cache.end(index));
+      if (isOver?.() === true) break;
     }
     return true;
   }

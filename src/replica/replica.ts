@@ -172,6 +172,11 @@ export class Replica {
     this.#start();
   }
 
+  /** What applying a plain entry has recently cost. */
+  get entryMicroseconds(): number {
+    return this.#applyLoop.entryMicroseconds;
+  }
+
   #start(): void {
     this.roster.follow();
     this.snapshots.start();

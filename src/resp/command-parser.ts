@@ -159,7 +159,11 @@ export class CommandParser {
       return;
     }
     if (!this.#chunkIsOwn || this.#end + more.length > this.#chunk.length) {
-      const grown = Buffer.allocUnsafeSlow(this.#chunkIsOwn ? needed * 2 : needed);
+      // A long pipeline is read ahead all the time, and must not leave a trail of large buffers.
+      const hasRoom = this.#chunkIsOwn && needed * 1.5 <= this.#chunk.length;
+      const grown = hasRoom
+        ? this.#chunk
+        : Buffer.allocUnsafeSlow(this.#chunkIsOwn ? needed * 2 : needed);
       this.#chunk.copy(grown, 0, this.#at, this.#end);
       this.#chunk = grown;
       this.#chunkIsOwn = true;

@@ -22,6 +22,7 @@ import { Demotion } from './dispatch/demotion.ts';
 import { Dispatcher, type DispatchHost } from './dispatch/dispatch.ts';
 import { ElectionHold } from './dispatch/election-hold.ts';
 import { NodeFacts } from './dispatch/facts.ts';
+import { FairTurns } from './dispatch/fair-turns.ts';
 import { Reads } from './dispatch/reads.ts';
 import { Returns } from './dispatch/returns.ts';
 import { WaitingList } from './dispatch/waiting.ts';
@@ -101,6 +102,7 @@ export class Server
   readonly demotion: Demotion;
   readonly reads: Reads;
   readonly backpressure: WriteBackpressure;
+  readonly fairTurns: FairTurns;
   readonly waiting: WaitingList;
   readonly held: ElectionHold;
   readonly access: Access;
@@ -148,6 +150,7 @@ export class Server
       (text) => logger.notice(text),
     );
     this.clients = new Clients((text) => this.complain(text), world, this.clientIdBase);
+    this.fairTurns = new FairTurns(this);
     this.waiting = new WaitingList(world, this.events);
     this.#output = new Output(world, this.waiting, () => {
       this.proxy.flush();

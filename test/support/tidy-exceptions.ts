@@ -1,7 +1,5 @@
 /** Files beyond the usual length, and why a split would not help. */
 export const LONG_FILES: Readonly<Record<string, string>> = {
-  'src/server/session/connection.ts':
-    'reading, writing and closing a socket stop and resume each other, through the same few flags',
   'src/config/parameters-raft.ts': 'It is one table, without logic.',
 };
 

@@ -245,7 +245,7 @@ export class Reads {
   isReady(pending: PendingReply): boolean {
     const replica = this.#attached?.replica;
     if (replica === undefined || replica.applied < pending.index) return false;
-    if (!this.#isConfirmed(replica, pending)) return false;
+    if (pending.session.share.isSpent || !this.#isConfirmed(replica, pending)) return false;
     return !replica.keyspace.crossGroup.ledger.hasLocks || !this.#awaitsLock(replica, pending);
   }
 

@@ -58,6 +58,7 @@ export class Writes {
         statistics.observer.refuse(command, false);
         return refusal;
       }
+      if (command.group === 'scripting') session.share.expectScript();
       let entry = this.#planner.entry(replica, session, pending.db, whole);
       if (command.runsOthers === true) entry = this.#restrict(replica, pending, entry);
       pending.command = entry.command;

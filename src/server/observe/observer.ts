@@ -196,6 +196,7 @@ export class Observer implements Stopwatch, LocalObserver {
     const took = this.#world.clock.microseconds() - startedAt + this.#addedMicroseconds;
     this.#addedMicroseconds = 0;
     this.#of(command).measured(took, this.#isDistributed);
+    if (scriptArgs === null && steps <= 0) pending?.session.share.ran(took);
     if (took >= this.#delayedFrom) {
       const kind = command.flags.includes('fast') ? 'fast-command' : 'command';
       this.delays.note(kind, took / 1000, this.#world.clock.wall());

@@ -110,7 +110,7 @@ export class ProxiedClient implements Transport, RemoteClient {
   /** For each of them, what was applied when it arrived: its entry, if it gets one, is later. */
   readonly #arrivals: LogIndex[] = [];
   #held: Args | null = null;
-  /** The commands behind the held one. */
+  /** The commands behind the held one, or beyond the client's share. */
   readonly #backlog: Queue<Arrival> = new Queue();
   /** A command of this attempt was refused at the end of the backlog, so all that still arrive are. */
   #truncatedAttempt = 0;
@@ -165,9 +165,12 @@ export class ProxiedClient implements Transport, RemoteClient {
     // Its node has given the waiting command up, and the client has gone on.
     while (this.#held !== null && this.#host.now() > this.#deadline) this.#withdrawHeld();
     const { head, body } = arrival;
+    const isFull = this.#link.backlogBytes + body.length > LIMITS.proxiedBytes;
+    // Fairness alone is no reason to refuse a command.
+    if (isFull) this.proceed(true);
     if (head.attempt === this.#truncatedAttempt) this.#truncate(head);
-    else if (this.#held === null) this.#run(arrival, args);
-    else if (this.#link.backlogBytes + body.length > LIMITS.proxiedBytes) this.#truncate(head);
+    else if (this.#backlog.length === 0 && this.#mayRun(isFull)) this.#run(arrival, args);
+    else if (isFull) this.#truncate(head);
     else {
       this.#backlog.push(arrival);
       this.#link.backlogBytes += body.length + ARRIVAL_BYTES;
@@ -186,9 +189,16 @@ export class ProxiedClient implements Transport, RemoteClient {
     return arrival;
   }
 
-  #runBacklog(): void {
-    while (this.#backlog.length > 0 && this.#held === null && !this.#link.isClosed)
-      this.#run(this.#takeFromBacklog(), new Args());
+  #mayRun(ignoresShare: boolean): boolean {
+    const { share } = this.session;
+    return this.#held === null && (share.hasCredit || ignoresShare || share.check());
+  }
+
+  proceed(ignoresShare = false): void {
+    if (this.#backlog.length === 0) return;
+    const args = new Args();
+    while (this.#backlog.length > 0 && !this.#link.isClosed && this.#mayRun(ignoresShare))
+      this.#run(this.#takeFromBacklog(), args);
   }
 
   refuseBacklog(): void {
@@ -206,6 +216,7 @@ export class ProxiedClient implements Transport, RemoteClient {
     session.db = head.db;
     session.protocol = head.protocol;
     session.commands++;
+    session.share.take();
     this.#host.statistics.proxiedCommands++;
     if (parseCommand(body, 0, body.length, args) !== body.length) session.reply(MALFORMED);
     // A 0.1 node wraps the scripts of a restricted user. This node checks that user itself.
@@ -276,7 +287,7 @@ export class ProxiedClient implements Transport, RemoteClient {
     if (!this.#isWelcome()) this.session.reply(NOT_RUN_HERE);
     else if (this.#host.now() > this.#deadline) this.bounce();
     else this.#dispatch(args);
-    this.#runBacklog();
+    this.proceed();
   }
 
   /** A blocking command is its client's last. If it has not begun, it goes back to its node. */
@@ -297,7 +308,7 @@ export class ProxiedClient implements Transport, RemoteClient {
     this.#held = null;
     this.#host.waiting.remove(this.session);
     this.bounce();
-    this.#runBacklog();
+    this.proceed();
   }
 
   /** Sends each reply as a frame of its own: its end in `out` was noted when it was written. */
@@ -335,6 +346,8 @@ export class ProxiedClient implements Transport, RemoteClient {
     session.replies.unread = this.#link.socket.buffered;
     session.unsent = null;
     if (length > MAX_UNREAD_REPLY_BYTES) session.replies.drain();
+    session.share.flushed();
+    this.proceed();
   }
 
   #sendInvalidations(upTo: number): void {

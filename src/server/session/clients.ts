@@ -163,8 +163,9 @@ export class Clients {
     const limit = now - seconds * 1000;
     for (const connection of this.#connections.values()) {
       if (connection.lastInteraction >= limit) continue;
-      const { pending, subscriptions, isMonitor } = connection.session;
-      const busy = pending > 0 || subscriptions !== null || isMonitor || connection.isHeld;
+      const { pending, subscriptions, isMonitor, share } = connection.session;
+      const busy =
+        pending > 0 || subscriptions !== null || isMonitor || connection.isHeld || share.isSpent;
       if (!busy && connection.role !== 'replica') connection.close();
     }
   }

@@ -13,6 +13,12 @@ import { ErrorReply } from '../../resp/reply.ts';
 import { HandshakeError } from '../../world/network/handshake-error.ts';
 import type { Socket, SocketEvents, Timer, World } from '../../world/world.ts';
 import { canonicalCommand } from './client-names.ts';
+import {
+  inputLimit,
+  MAX_UNANSWERED_INPUT_BYTES,
+  MAX_UNREAD_BEFORE_LOGIN,
+  outputLimit,
+} from './flow/buffer-limits.ts';
 import type { PortHandler } from './port.ts';
 import type { Session, Transport } from './session.ts';
 import { EARLIER_COMMANDS } from './wait.ts';
@@ -45,30 +51,11 @@ export interface ConnectionHost {
   /** False: no client is read now; {@link Connection.proceed} is called when that ends. */
   readonly isReading: boolean;
   readonly statistics: { netInput: number; netOutput: number };
+  readonly facts: { readonly memory: { readonly clientBytes: number } };
   complain(text: string): void;
 }
 
-/** Unread bytes that a client may leave before login; it gets no more than this in one turn. */
-const MAX_UNREAD_BEFORE_LOGIN = 16 * 1024;
-/** Before login, a client that reads so little that the system accepts no more data for it is closed. */
-const NOTHING_UNREAD = { hard: 1, soft: 0, seconds: 0 };
-/** For those who need not log in: a slow network is no reason to close. */
-const LITTLE_UNREAD = { hard: 256 * 1024, soft: 0, seconds: 0 };
-/**
- * Bytes a client may send while one of its commands waits for a leader, the log, or its reply. More
- * fills the client's own buffers.
- */
-const MAX_WAITING_INPUT_BYTES = 1024 * 1024;
-/**
- * Bytes a client may send without reading its replies before the next ones are produced all the
- * same: it may send everything before it reads anything.
- */
-const MAX_UNANSWERED_INPUT_BYTES = 64 * 1024 * 1024;
-
-/** Commands of one client processed in one turn; then others have theirs. */
-const MAX_COMMANDS_PER_TURN = 16_384;
-
-/** Milliseconds for which the commands of a client that has reset its connection go on. */
+/** Milliseconds for which the commands of a client that has reset its connection may stand still. */
 const MAX_LINGER = 10_000;
 
 /** Takes over a connection that is no longer a client's. */
@@ -110,8 +97,6 @@ export class Connection implements Transport, SocketEvents {
   #strict: boolean;
   /** Arriving commands are kept until {@link proceed}. */
   #waits = false;
-  /** It has processed enough for one turn. */
-  #yields = false;
   /** The socket is not read: enough has arrived that cannot be processed yet. */
   #paused = false;
   #closed = false;
@@ -223,12 +208,7 @@ export class Connection implements Transport, SocketEvents {
     const { session } = this;
     // It may have logged in since, if the directory was asked.
     this.#followLogin();
-    let left = MAX_COMMANDS_PER_TURN;
     while (!session.closing && !this.#waits && this.#upgraded === null && !this.#closed) {
-      if (left-- === 0) {
-        this.#yield();
-        break;
-      }
       if (this.#isFull()) {
         this.#waits = true;
         break;
@@ -243,6 +223,7 @@ export class Connection implements Transport, SocketEvents {
         return;
       }
       session.commands++;
+      session.share.take();
       this.#inDispatch = true;
       if (this.#renames === null) this.#host.dispatch(session, this.#args);
       else this.#dispatchRenamed(this.#renames);
@@ -284,16 +265,7 @@ export class Connection implements Transport, SocketEvents {
     this.#followLogin();
   }
 
-  #yield(): void {
-    this.#waits = true;
-    this.#yields = true;
-    this.#host.later(() => {
-      this.#yields = false;
-      this.proceed();
-    });
-  }
-
-  /** Whether the next command must wait until others are answered, or their replies read. */
+  /** Whether the next command must wait for its turn, or until others are answered or their replies read. */
   #isFull(): boolean {
     const { session } = this;
     if (session.replies.leavesUnread && this.#parser.buffered > MAX_UNANSWERED_INPUT_BYTES) {
@@ -301,7 +273,8 @@ export class Connection implements Transport, SocketEvents {
     }
     return (
       session.replies.isFull ||
-      (this.#strict && session.replies.out.length > MAX_UNREAD_BEFORE_LOGIN)
+      (this.#strict && session.replies.out.length > MAX_UNREAD_BEFORE_LOGIN) ||
+      (!session.share.hasCredit && this.hasMoreInput && !session.share.check())
     );
   }
 
@@ -315,11 +288,20 @@ export class Connection implements Transport, SocketEvents {
     const { session } = this;
     const isBlocked = session.isExecuting && session.authenticated;
     const isUnbounded = !this.#waits || isBlocked || session.replies.leavesUnread;
-    const isPaused = !isUnbounded && this.#parser.buffered > MAX_WAITING_INPUT_BYTES;
+    const isPaused = !isUnbounded && this.#parser.buffered > this.#inputLimit();
     if (isPaused === this.#paused) return;
     this.#paused = isPaused;
     if (isPaused) this.socket.pause();
     else this.socket.resume();
+  }
+
+  #inputLimit(): number {
+    const { settings, facts } = this.#host;
+    return inputLimit(
+      this.isHeld || this.#strict,
+      settings.clientQueryBufferLimit,
+      facts.memory.clientBytes,
+    );
   }
 
   /**
@@ -375,7 +357,7 @@ export class Connection implements Transport, SocketEvents {
 
   /** Processes further commands, if nothing prevents it any more. */
   proceed(): void {
-    if (!this.#waits || this.#yields || this.#held !== null || this.#closed) return;
+    if (!this.#waits || this.#held !== null || this.#closed) return;
     if (this.role === 'dismissed') return;
     if (!this.#host.isReading || this.#isFull()) return;
     this.#waits = false;
@@ -435,6 +417,7 @@ export class Connection implements Transport, SocketEvents {
       else this.close();
       return;
     }
+    session.share.flushed();
     if (this.#waits) this.proceed();
   }
 
@@ -446,10 +429,8 @@ export class Connection implements Transport, SocketEvents {
       this.#overSoftLimitSince = null;
       return false;
     }
-    const { normal, pubsub } = this.#host.settings.clientOutputBufferLimit;
-    const ofClients = this.session.subscriptions === null ? normal : pubsub;
-    const ofStrangers = this.mayStayStranger ? LITTLE_UNREAD : NOTHING_UNREAD;
-    const { hard, soft, seconds } = this.#strict ? ofStrangers : ofClients;
+    const limits = this.#host.settings.clientOutputBufferLimit;
+    const { hard, soft, seconds } = outputLimit(this.session, !this.#strict, limits);
     if (soft === 0 || unread <= soft) this.#overSoftLimitSince = null;
     else this.#overSoftLimitSince ??= this.#host.now();
     const since = this.#overSoftLimitSince;
@@ -474,21 +455,31 @@ export class Connection implements Transport, SocketEvents {
   }
 
   /**
-   * Redis runs all that it has read, even if the client does not wait for the replies. Here commands for
-   * different groups wait for each other, so the socket may be found closed before the last has run.
+   * Redis runs all that it has read, even if the client does not wait for the replies. Here commands wait
+   * for their turn and for other groups, so the socket may be found closed before the last has run.
    */
   #lingers(): boolean {
     const { session } = this;
     const isForwarding = session.proxied?.isIdle === false && session.unanswered > 0;
     const isInLine =
-      this.#held !== null && (session.pending > 0 || session.waiter?.wait === EARLIER_COMMANDS);
+      this.#held === null
+        ? this.#waits && this.hasMoreInput && !session.replies.leavesUnread
+        : session.pending > 0 || session.waiter?.wait === EARLIER_COMMANDS;
     // What a blocking command has taken here goes back only if the session is known to be gone.
     if (!isForwarding && (!isInLine || session.blockedOn !== null)) return false;
     if (session.unsent !== null || this.role !== 'client') return false;
-    this.#linger = this.#host.world.timers.after(MAX_LINGER, () => this.closed(null));
+    this.#lingerOn();
     this.ended();
     session.replies.taken();
     return true;
+  }
+
+  #lingerOn(): void {
+    const { commands } = this.session;
+    this.#linger = this.#host.world.timers.after(MAX_LINGER, () => {
+      if (this.session.commands > commands) this.#lingerOn();
+      else this.closed(null);
+    });
   }
 
   closed(error: Error | null): void {

@@ -34,6 +34,7 @@ interface Addressee {
   readonly noEvict: boolean;
   readonly lastCommand: string;
   readonly transport: Pick<TransportOf<never>, 'kind' | 'activate' | 'close'>;
+  readonly share: { read(replyBytes: number): void };
   gone: boolean;
   closing: boolean;
 }
@@ -258,7 +259,9 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
       ) {
         pending.state = REPLY_READY;
         const reply = this.#host.runRead(pending, pending.receiver === null);
+        const { length } = this.out;
         this.#answer(pending, pending.received(reply));
+        this.client.share.read(this.out.length - length);
       } else return;
     }
     if (this.client.closing) this.#markDirty();

@@ -1,5 +1,6 @@
 import type { Args } from '../../resp/args.ts';
 import type { Reply } from '../../resp/reply.ts';
+import type { Scheduler } from './flow/share.ts';
 import type { ModeSettings } from './mode.ts';
 import type { ReplyRoom } from './reply-room.ts';
 
@@ -24,6 +25,7 @@ export interface HostOf<Session, PendingReply> {
   later(callback: () => void): void;
   /** Added to the id of a session to make it unique in the cluster. */
   readonly clientIdBase: number;
+  readonly fairTurns: Scheduler<Session>;
   readonly settings: ModeSettings;
   readonly facts: { readonly replyRoom: ReplyRoom };
   readonly pubsub: { forget(session: Session): void; readonly tracking: { sendDeferred(): void } };
@@ -41,6 +43,8 @@ export interface TransportOf<Session> {
   hold(args: Args): void;
   /** Dispatches that command again, and goes on if it need not wait any more. */
   release(): void;
+  /** Dispatches the commands that have waited for the client's turn. */
+  proceed?(): void;
   flush(session: Session): void;
   /** Output has grown that cannot be flushed yet. */
   activate?(): void;

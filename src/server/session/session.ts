@@ -18,6 +18,7 @@ import { NO_SLOT } from '../../slots/key-slot.ts';
 import { NOT_COMMITTED } from '../errors.ts';
 import type { ClientSubscriptions } from './client-subscriptions.ts';
 import type { ClientTracking } from './client-tracking.ts';
+import { Share } from './flow/share.ts';
 import { type ClientMode, modeOf } from './mode.ts';
 import type { RemoteClient } from './observation.ts';
 import { NOTHING } from './placeholder.ts';
@@ -38,6 +39,7 @@ export class Session implements LocalSession {
   readonly port: PortHandler;
   mode: ClientMode;
   readonly replies: Replies<Session, PendingReply>;
+  readonly share: Share<Session>;
   /** Its queue in the proxy; null until it has a proxied command. */
   proxied: {
     readonly isIdle: boolean;
@@ -107,6 +109,7 @@ export class Session implements LocalSession {
     readonly authenticated: boolean;
   }) {
     this.replies = new Replies<Session, PendingReply>(this, setup.host);
+    this.share = new Share<Session>(this, setup.host.fairTurns);
     this.id = setup.id;
     this.host = setup.host;
     this.transport = setup.transport;

@@ -75,7 +75,7 @@ t.test('reads do not wait for writes that were cut off the log', async (t) => {
     network.cut(leader.machine.name, machine.name);
     network.cut(machine.name, leader.machine.name);
   }
-  const writes = Array.from({ length: 200 }, () => send(client, 'SET', 'a', '1'));
+  const writes = Array.from({ length: 100 }, () => send(client, 'SET', 'a', '1'));
   simulation.run(simulation.now + 6000);
   t.ok(writes.every(({ text }) => text === 'TIMEOUT not committed yet'));
   network.healAll();

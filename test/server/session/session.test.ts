@@ -15,6 +15,7 @@ import {
 class Host implements SessionHost {
   readonly access = { acknowledge: (): void => {} };
   readonly settings = {};
+  readonly fairTurns = { slice: Number.POSITIVE_INFINITY };
   ready = false;
   isOpen = true;
   closed = 0;

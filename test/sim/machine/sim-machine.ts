@@ -209,6 +209,11 @@ export class SimMachine implements NetworkHost {
     this.#process?.tell('call', 'busy', () => this.#process?.consume(milliseconds));
   }
 
+  /** The code that is running now takes this long. */
+  consume(milliseconds: number): void {
+    this.#process?.consume(milliseconds);
+  }
+
   /** How long the first thread has been in its current turn, in milliseconds. */
   get standsStillFor(): number {
     return this.#process?.standsStillFor ?? 0;

@@ -22,6 +22,8 @@ const SMALL: Readonly<Partial<Record<keyof Limits, readonly number[]>>> = {
   proxiedCommands: [1, 4],
   proxiedBytes: [1, 200],
   backlogBytes: [1],
+  turnMicroseconds: [1, 4],
+  unappliedCommands: [2, 8],
 };
 
 /** Half of the scenarios lower some limits. The room for replies matters only to a client with large ones. */

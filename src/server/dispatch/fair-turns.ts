@@ -1,0 +1,115 @@
+import { type LogIndex, NO_INDEX, nextIndex } from '../../base/ids.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { Shared } from '../node/shared.ts';
+import { MIN_WINDOW, type Scheduler } from '../session/flow/share.ts';
+import type { Session } from '../session/session.ts';
+
+/** Applying all admitted writes should take this many microseconds, plus so many times a commit's. */
+const BACKLOG_MICROSECONDS = 3000;
+const BACKLOG_COMMITS = 1.5;
+/** The shortest of so many commits counts, so that one slow sync admits no large backlog. */
+const COMMIT_SAMPLES = 8;
+/** Storing and sending an entry counts a microsecond for so many bytes. */
+const ENTRY_BYTES_PER_MICROSECOND = 512;
+/** Clients with long pipelines are counted anew after this many microseconds. */
+const PERIOD = 100_000;
+/** A turn is divided into at most so many slices, since shorter ones would mostly cost system calls. */
+const MAX_SLICES = 8;
+
+type FairTurnsHost = Pick<Shared, 'world' | 'node' | 'events'>;
+
+/** Divides each turn, and the backlog of entries, among the clients that send long pipelines. */
+export class FairTurns implements Scheduler<Session> {
+  readonly #host: FairTurnsHost;
+  slice: number = LIMITS.turnMicroseconds;
+  #now = 0;
+  #period = 0;
+  /** The clients with long pipelines in this period, and in the one before. */
+  #senders = 0;
+  #earlierSenders = 0;
+  #postponed: Session[] = [];
+  /** The entry whose commit is being timed, and since when. */
+  #timed: LogIndex = NO_INDEX;
+  #timedFrom = 0;
+  readonly #commitTimes: number[] = [];
+  #backlog: number = BACKLOG_MICROSECONDS;
+
+  constructor(host: FairTurnsHost) {
+    this.#host = host;
+    host.events.turnEnded.add(({ raft }) => {
+      if (this.#timed === NO_INDEX) return;
+      if (raft.last < this.#timed) this.#timed = NO_INDEX;
+      else if (raft.commit >= this.#timed) this.#committed();
+    });
+    host.events.leadershipChanged.add(() => {
+      this.#timed = NO_INDEX;
+    });
+  }
+
+  now(): number {
+    this.#now = this.#host.world.clock.microseconds();
+    return this.#now;
+  }
+
+  windowOf(session: Session, cost: number): number {
+    const senders = this.#count(session);
+    const { replica } = this.#host.node;
+    // A node's own commands may release what its earlier ones wait for, and have bounds of their own.
+    if (replica?.isLeader !== true || session.lastWrite <= replica.applied || session.isNode)
+      return Number.POSITIVE_INFINITY;
+    const { count, bytes } = replica.proposals;
+    const entryCost =
+      replica.entryMicroseconds + bytes / Math.max(1, count) / ENTRY_BYTES_PER_MICROSECOND;
+    const all = this.#backlog / Math.max(entryCost, cost);
+    // It may use the room that the others leave.
+    const window = Math.floor(Math.max(MIN_WINDOW, all / senders, all - count + session.pending));
+    if (window > session.pending) this.#timeNextEntry(replica);
+    return Math.min(window, LIMITS.unappliedCommands);
+  }
+
+  /** Returns how many clients send long pipelines, including this one. */
+  #count({ share }: Session): number {
+    const period = Math.floor(this.#now / PERIOD);
+    if (period !== this.#period) {
+      this.#earlierSenders = period === this.#period + 1 ? this.#senders : 0;
+      this.#senders = 0;
+      this.#period = period;
+    }
+    if (share.countedIn !== period) this.#senders++;
+    share.countedIn = period;
+    const senders = Math.max(this.#senders, this.#earlierSenders);
+    this.slice = Math.ceil(LIMITS.turnMicroseconds / Math.min(senders, MAX_SLICES));
+    return senders;
+  }
+
+  #timeNextEntry({ raft }: Replica): void {
+    if (this.#timed !== NO_INDEX) return;
+    this.#timed = nextIndex(raft.last);
+    this.#timedFrom = this.#now;
+  }
+
+  /** A slow disk or link needs more entries in flight for the same throughput. */
+  #committed(): void {
+    const times = this.#commitTimes;
+    this.#timed = NO_INDEX;
+    if (times.push(this.now() - this.#timedFrom) > COMMIT_SAMPLES) times.shift();
+    this.#backlog = BACKLOG_MICROSECONDS + BACKLOG_COMMITS * Math.min(...times);
+  }
+
+  postpone(session: Session): void {
+    if (this.#postponed.push(session) === 1) this.#host.world.timers.turnEnd(this.#resume);
+  }
+
+  readonly #resume = (): void => {
+    const sessions = this.#postponed;
+    this.#postponed = [];
+    for (const session of sessions) {
+      session.share.renew();
+      if (session.gone) continue;
+      session.host.dirty(session);
+      session.replies.drain();
+      session.transport.proceed?.();
+    }
+  };
+}
