@@ -5,6 +5,7 @@
 
 /** Released modules of dist/src whose exports have moved, and where to. */
 export const MOVED = [
+  ['keyspace/keyspace', './active-expiry.js'],
   ['library/options', './command-line.js'],
   ['replica/log-space', './space/log-space.js'],
   ['replica/log-space', './space/verdict.js'],

@@ -25,6 +25,8 @@ export interface Limits {
   readonly turnMicroseconds: number;
   /** Unanswered commands of a client whose writes are not applied yet, however cheap they are. */
   readonly unappliedCommands: number;
+  /** The time of a turn that snapshots, expiry, eviction, indexing and moves share. */
+  readonly backgroundMicroseconds: number;
 }
 
 /**
@@ -44,4 +46,5 @@ export const LIMITS: Limits = {
   backlogBytes: 128 * 1024,
   turnMicroseconds: 2000,
   unappliedCommands: 65_536,
+  backgroundMicroseconds: 2000,
 };

@@ -5,6 +5,7 @@ import { isSamePlacement } from '../slots/placement.ts';
 import { SlotView } from '../slots/slot-view.ts';
 import type { SlotState } from '../slots/state.ts';
 import type { Accesses } from './accesses.ts';
+import { expiryLimit, firstToExpire } from './active-expiry.ts';
 import { WEIGHT_UNIT } from './candidates.ts';
 import type { ChangeChecksum } from './change-checksum.ts';
 import type { CrossGroupState } from './cross-group.ts';
@@ -35,8 +36,6 @@ export const LOAD_STATE_KEY = 'load:state';
 export const FOLLOW_STATE_KEY = 'follow:state';
 /** While it does, no entry deletes what is due, so the clock is not moved more often than this to hide it. */
 const HIDING_MS = 100;
-/** Most keys and fields deleted by one {@link Keyspace.advance}, so that every log entry applies fast. */
-export const MAX_EXPIRED_PER_ENTRY = 1000;
 
 /**
  * The whole dataset. Deterministic: the same calls with the same hash seed give the same content in
@@ -327,13 +326,20 @@ export class Keyspace {
   /**
    * Begins the entry at `index` with the time `time` (which may be before the clock: the clock
    * never goes back). Deletes keys and fields whose deadline has passed, in deadline order, up to
-   * {@link MAX_EXPIRED_PER_ENTRY}. The rest count as gone too, and later entries delete them.
+   * {@link expiryLimit}. The rest count as gone too, and later entries delete them.
    */
   advance(time: UnixMs, index: LogIndex): void {
     const state = this.#state;
     state.index = index;
+    const isDue = state.earliestDeadline <= Math.max(time, state.clock) && !state.isFollowing;
+    const limit = isDue ? this.expiryLimit : 0;
     if (time > state.clock) state.clock = time;
-    if (state.earliestDeadline <= state.clock && !state.isFollowing) this.#expire();
+    if (isDue) this.#expire(limit);
+  }
+
+  /** How many expired keys and fields the next entry deletes at most. */
+  get expiryLimit(): number {
+    return expiryLimit(this.level, this.clock - (this.nextDeadline() ?? Number.POSITIVE_INFINITY));
   }
 
   /**
@@ -413,7 +419,7 @@ export class Keyspace {
   /** The earliest deadline in all databases, including keys that are gone but not deleted yet. */
   nextDeadline(): number | undefined {
     if (this.#state.earliestDeadline === Number.POSITIVE_INFINITY) return undefined;
-    const deadline = this.#earliest()?.nextDeadline();
+    const deadline = firstToExpire(this.#databases)?.nextDeadline();
     // That of a deleted key would bring every read here, until the next entry.
     this.#state.earliestDeadline = deadline ?? Number.POSITIVE_INFINITY;
     return deadline;
@@ -421,7 +427,7 @@ export class Keyspace {
 
   /** Deletes the whole key that {@link advance} would expire next, or expire fields of. Null: none is due. */
   deleteNextDue(): { readonly db: number; readonly key: string } | null {
-    const database = this.#earliest();
+    const database = firstToExpire(this.#databases);
     if (database === undefined || database.nextDeadline() > this.clock) return null;
     const key = database.nextToExpire();
     database.delete(key);
@@ -456,33 +462,19 @@ export class Keyspace {
 
   /** The next key to expire is locked. It and those behind it count as gone, and are deleted later. */
   get isExpiryHeld(): boolean {
-    const database = this.crossGroup.ledger.hasLocks ? this.#earliest() : undefined;
+    const database = this.crossGroup.ledger.hasLocks ? firstToExpire(this.#databases) : undefined;
     return (
       database !== undefined && this.#state.isPromised(database.index, database.nextToExpire())
     );
   }
 
-  #expire(): void {
-    for (let left = MAX_EXPIRED_PER_ENTRY; left > 0; ) {
-      const gone = this.isExpiryHeld ? 0 : (this.#earliest()?.expireSome(left) ?? 0);
+  #expire(limit: number): void {
+    for (let left = limit; left > 0; ) {
+      const gone = this.isExpiryHeld ? 0 : (firstToExpire(this.#databases)?.expireSome(left) ?? 0);
       if (gone === 0) break;
       left -= gone;
     }
     this.#state.earliestDeadline = this.nextDeadline() ?? Number.POSITIVE_INFINITY;
-  }
-
-  /** The database with the earliest deadline, the first of several; undefined if none has any. */
-  #earliest(): Database | undefined {
-    let earliest: Database | undefined;
-    let deadline = Number.POSITIVE_INFINITY;
-    for (const database of this.#databases) {
-      const next = database.nextDeadline();
-      if (next < deadline) {
-        deadline = next;
-        earliest = database;
-      }
-    }
-    return earliest;
   }
 }
 

@@ -1,12 +1,5 @@
 import { FOURTH_LEVEL } from '../base/feature-level.ts';
-import {
-  advance,
-  type LogIndex,
-  type MonotonicMs,
-  NO_INDEX,
-  NO_TERM,
-  type Term,
-} from '../base/ids.ts';
+import { advance, type LogIndex, type MonotonicMs, NO_TERM, type Term } from '../base/ids.ts';
 import { entryBytesFor } from '../commands/budget.ts';
 import { DataLimitsWatch } from '../commands/limits/watch.ts';
 import { NODE_LIMITS } from '../commands/stream/node-limits.ts';
@@ -99,7 +92,6 @@ export class Appender {
   /** Test hook: if false, expired keys are deleted only when a read finds them. */
   activeExpire = true;
   #lastTimeEntry = Number.NEGATIVE_INFINITY;
-  #lastTimeIndex: LogIndex = NO_INDEX;
   /** The last advance that this node has appended. */
   #advance: { readonly term: Term; readonly offset: number } = { term: NO_TERM, offset: 0 };
 
@@ -164,8 +156,7 @@ export class Appender {
 
   time(): LogIndex {
     this.#lastTimeEntry = this.#world.clock.monotonic();
-    this.#lastTimeIndex = this.#plain(ENTRY_TIME);
-    return this.#lastTimeIndex;
+    return this.#plain(ENTRY_TIME);
   }
 
   /** The sum of all advances up to the end of the log. All entries of earlier terms are applied. */
@@ -192,16 +183,12 @@ export class Appender {
   }
 
   /**
-   * Whether a key or a blocked command is due and no time entry was made recently. Each entry
-   * deletes a bounded number of keys; while expired ones are left, the next entry follows as soon
-   * as it is applied. Time stands still while there is no space for the log.
+   * Whether a key or a blocked command is due and no time entry was made recently.
+   * Time stands still while there is no space for the log.
    */
   timeIsDue(now: MonotonicMs): boolean {
     if (this.#store.log.full !== null) return false;
     const { activeExpire } = this;
-    if (this.isExpiring && this.#proposals.count === 0) {
-      return this.#lastTimeIndex <= this.#raft.commit;
-    }
     if (now - this.#lastTimeEntry < TIME_ENTRY_INTERVAL) return false;
     const time = this.#clock.read();
     if (this.#waiters.nextDeadline() <= time) return true;

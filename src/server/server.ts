@@ -27,6 +27,7 @@ import { Reads } from './dispatch/reads.ts';
 import { Returns } from './dispatch/returns.ts';
 import { WaitingList } from './dispatch/waiting.ts';
 import { WriteBackpressure } from './dispatch/write-backpressure.ts';
+import { ExpiryBacklog } from './eviction/expiry.ts';
 import { Groups } from './groups/groups.ts';
 import { Housekeeper } from './housekeeper.ts';
 import { Lifecycle, type ServerExits } from './lifecycle.ts';
@@ -169,6 +170,7 @@ export class Server
     this.reads = new Reads(this);
     this.backpressure = new WriteBackpressure(this);
     new Housekeeper(this);
+    new ExpiryBacklog(this);
     this.held = new ElectionHold(this);
     this.access = new Access(this);
     this.pubsub = new Exchange(this);

@@ -1,5 +1,6 @@
 import { randomFillSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { BackgroundBudget } from './background/budget.ts';
 import { DiskSpace } from './disk-space.ts';
 import { Garbage } from './garbage.ts';
 import { LogOutput } from './log-output.ts';
@@ -26,10 +27,13 @@ export interface RealWorldOptions {
 export function openRealWorld(options: RealWorldOptions = {}): World {
   useNativeCrc();
   const facts = new RealProcess(options);
+  const clock = new RealClock();
+  const timers = new RealTimers();
   return {
-    clock: new RealClock(),
+    clock,
     random: new RealRandom(),
-    timers: new RealTimers(),
+    timers,
+    background: new BackgroundBudget(clock, timers),
     network: new RealNetwork((line) => facts.log(line)),
     files: realFiles,
     snapshots: new RealSnapshotStores(),

@@ -2,6 +2,7 @@ import type { FeatureLevel } from '../base/feature-level.ts';
 import type { MonotonicMs, UnixMs } from '../base/ids.ts';
 import type { TlsSettings } from '../base/tls-settings.ts';
 import type { Scripts } from '../lua/scripts.ts';
+import type { BackgroundBudget } from './background/budget.ts';
 import type { Directory } from './directory.ts';
 import type { Http } from './http/http.ts';
 import type { SnapshotStores } from './snapshot-store.ts';
@@ -15,6 +16,8 @@ export interface World {
   readonly clock: Clock;
   readonly random: Random;
   readonly timers: Timers;
+  /** Divides the time of this thread among work that no command does itself. */
+  readonly background: BackgroundBudget;
   readonly network: Network;
   readonly files: Files;
   /** Where snapshots of the dataset are kept. */

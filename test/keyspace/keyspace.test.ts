@@ -1,8 +1,10 @@
 import t from 'tap';
+import { FOURTH_LEVEL, SECOND_LEVEL } from '../../src/base/feature-level.ts';
 import { asLogIndex, asUnixMs, type UnixMs } from '../../src/base/ids.ts';
 import { Prng } from '../../src/base/prng.ts';
+import { MAX_EXPIRED_PER_ENTRY } from '../../src/keyspace/active-expiry.ts';
 import { digest } from '../../src/keyspace/digest.ts';
-import { Keyspace, MAX_EXPIRED_PER_ENTRY } from '../../src/keyspace/keyspace.ts';
+import { Keyspace } from '../../src/keyspace/keyspace.ts';
 
 const START = 1_700_000_000_000;
 
@@ -55,6 +57,7 @@ t.test('a key is gone at its deadline for reads, which do not delete it', async 
 
 t.test('keys that are due are deleted in bounded parts and each is counted once', async (t) => {
   const keyspace = keyspaceAt(0);
+  keyspace.level = SECOND_LEVEL;
   const db = keyspace.database(3);
   const keys = 2 * MAX_EXPIRED_PER_ENTRY + 10;
   for (let i = 0; i < keys; i++) {
@@ -78,6 +81,20 @@ t.test('keys that are due are deleted in bounded parts and each is counted once'
   t.equal(db.size, 0);
   t.equal(keyspace.expired, keys);
   t.equal(keyspace.hasDue(at(1_000_000)), false);
+});
+
+t.test('from level 4, leftovers go in small parts until they are ten seconds old', async (t) => {
+  const keyspace = keyspaceAt(0);
+  keyspace.level = FOURTH_LEVEL;
+  for (let i = 0; i < 3000; i++) {
+    keyspace.database(0).set(`k${i}`, i);
+    keyspace.database(0).expireAt(`k${i}`, START + 5);
+  }
+  const totals = [5, 6, 10_005, 10_006].map((time, i) => {
+    keyspace.advance(at(time), asLogIndex(2 + i));
+    return keyspace.expired;
+  });
+  t.same(totals, [1000, 1032, 1064, 2064]);
 });
 
 t.test('the next deadline is the smallest of all databases', async (t) => {

@@ -4,14 +4,19 @@ import type { Settings } from '../../config/settings.ts';
 import { EMPTY_BYTES } from '../../keyspace/state.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
+import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
+import type { World } from '../../world/world.ts';
+import type { ServerEvents } from '../node/events.ts';
 import { evictable, evictionOrder, Victims } from './victims.ts';
 
 /** Writes wait while the dataset is above the limit by more than this part of it. */
 const TOLERATED_PART = 1 / 64;
-/** Entries at once: with one, a slow network would free memory more slowly than clients fill it. */
-const MAX_ENTRIES = 8;
+/** Keys at once: with few, a slow network would free memory more slowly than clients fill it. */
+const MAX_CHOSEN = 8000;
 
 export interface EvictorHost {
+  readonly world: World;
+  readonly events: ServerEvents;
   readonly settings: Settings;
   readonly node: { readonly replica: Replica | null };
   now(): number;
@@ -30,6 +35,13 @@ export class Evictor {
   /** The last entry, and its term. */
   #index: LogIndex = NO_INDEX;
   #term: Term = NO_TERM;
+  /** The bytes that an unfinished choice is to free, or 0. */
+  #goal = 0;
+  readonly #task: BackgroundTask = {
+    name: 'eviction',
+    pace: () => (this.isBehind ? 'urgent' : 'prompt'),
+    run: (slice) => this.#evict(slice),
+  };
   #peak = 0;
   #exceededSince: number | null = null;
   #exceeded = 0;
@@ -38,6 +50,7 @@ export class Evictor {
     this.#ceiling = ceiling;
     this.#host = host;
     this.#victims = new Victims(host.settings);
+    host.events.closing.add(() => host.world.background.cancel(this.#task));
   }
 
   /** What counts against `maxmemory`: the dataset. */
@@ -119,22 +132,45 @@ export class Evictor {
   advance(): void {
     const { replica } = this.#host.node;
     if (replica === null) return;
-    const { settings } = this.#host;
     this.#peak = this.peak;
-    const excess = evictionOrder(settings) === null ? 0 : this.used - this.limit;
-    this.#watch(excess > 0);
-    if (excess <= 0 || !replica.servesReads || !replica.raft.acceptsProposals) return;
-    if (replica.space.refusal !== null || replica.keyspace.isFollowing) return;
-    const { term } = replica.raft;
-    if (term === this.#term && replica.applied < this.#index) return;
-    this.#victims.begin(replica.keyspace);
-    for (let i = 0; i < MAX_ENTRIES && this.#victims.freed < excess; i++) {
-      const words = this.#victims.choose(excess, replica.keyspace.clock);
-      if (words.length === 0) return;
-      this.#term = term;
+    const isExceeded = this.#excess > 0;
+    this.#watch(isExceeded);
+    if (isExceeded && mayEvict(replica) && !this.#awaitsEntries(replica))
+      this.#host.world.background.runSoon(this.#task);
+  }
+
+  get #excess(): number {
+    return evictionOrder(this.#host.settings) === null ? 0 : this.used - this.limit;
+  }
+
+  #awaitsEntries({ raft, applied }: Replica): boolean {
+    return raft.term === this.#term && applied < this.#index;
+  }
+
+  /** Returns whether the slice has ended before enough keys were chosen. */
+  #evict(slice: Slice): boolean {
+    const { replica } = this.#host.node;
+    const victims = this.#victims;
+    let goal = this.#goal;
+    this.#goal = 0;
+    if (replica === null || this.#excess <= 0 || !mayEvict(replica)) return false;
+    if (this.#awaitsEntries(replica)) victims.resume(replica.keyspace);
+    else {
+      victims.begin(replica.keyspace);
+      goal = this.#excess;
+    }
+    while (victims.freed < goal && victims.count < MAX_CHOSEN) {
+      if (slice.isOver()) {
+        this.#goal = goal;
+        return true;
+      }
+      const words = victims.choose(goal, replica.keyspace.clock, slice);
+      if (words.length === 0) break;
+      this.#term = replica.raft.term;
       this.#index = replica.appender.own(Args.of([EVICT, ...words]));
       replica.touch();
     }
+    return false;
   }
 
   /** Counts uses as the settings say. On every node, since each may lead one day. */
@@ -154,4 +190,8 @@ export class Evictor {
       this.#exceededSince = null;
     }
   }
+}
+
+function mayEvict({ servesReads, raft, space, keyspace }: Replica): boolean {
+  return servesReads && raft.acceptsProposals && space.refusal === null && !keyspace.isFollowing;
 }

@@ -5,6 +5,7 @@ import type { Candidates, EvictionOrder } from '../../keyspace/candidates.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Ledger } from '../../slots/commit/ledger.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
+import type { Slice } from '../../world/background/budget.ts';
 import { EvictionPool } from './pool.ts';
 
 /** Bounds of one entry, which all nodes must apply without a pause. One key is always allowed. */
@@ -74,19 +75,29 @@ export class Victims {
 
   /** All keys chosen earlier are gone, or stay. */
   begin(keyspace: Keyspace): void {
-    this.#databases = keyspace.databases().map(({ candidates }) => candidates);
-    this.#slots = keyspace.slots;
-    this.#ledger = keyspace.crossGroup.ledger;
+    this.resume(keyspace);
     this.hasMetLock = false;
     this.#chosen.clear();
     this.freed = 0;
+  }
+
+  /** The number of keys in this choice. */
+  get count(): number {
+    return this.#chosen.size;
+  }
+
+  /** The choice goes on in a later turn. */
+  resume(keyspace: Keyspace): void {
+    this.#databases = keyspace.databases().map(({ candidates }) => candidates);
+    this.#slots = keyspace.slots;
+    this.#ledger = keyspace.crossGroup.ledger;
   }
 
   /**
    * Chooses keys for one entry, until all that were chosen since {@link begin} take `bytes` bytes.
    * Returns for each its database, its name and its version.
    */
-  choose(bytes: number, now: UnixMs): readonly string[] {
+  choose(bytes: number, now: UnixMs, slice?: Slice): readonly string[] {
     const order = evictionOrder(this.#settings);
     if (order === null) return [];
     this.#words = [];
@@ -101,6 +112,7 @@ export class Victims {
       vain = 0;
       this.freed += freed;
       names += this.#words.at(-2)?.length ?? 0;
+      if (slice?.isOver() === true) break;
     }
     return this.#words;
   }

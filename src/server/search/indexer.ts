@@ -7,14 +7,11 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
+import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
 import { lockWaitTime } from '../groups/cross-group/lock-queue.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Wait } from '../session/wait.ts';
 
-/** A turn indexes changed keys for up to this long, and then builds. Each slice also has a limit in keys. */
-const CHANGES_MICROSECONDS = 10_000;
-const BUILD_MICROSECONDS = 2000;
-const SLICE_KEYS = 500;
 /** A search works off a backlog of so many keys itself. With more changed ones, writes wait. */
 const SMALL_BACKLOG = 200;
 /** The memory guard measures again when the indexes have grown by so many bytes. */
@@ -26,7 +23,7 @@ const NO_ROOM = new ErrorReply(
   'OOM the memory is too full to build the index. Delete keys, or drop the index',
 );
 
-interface IndexerHost extends Pick<Shared, 'world' | 'events' | 'settings' | 'waiting'> {
+interface IndexerHost extends Pick<Shared, 'world' | 'events' | 'settings' | 'waiting' | 'node'> {
   readonly backpressure: { awaitsIndexes: boolean };
   readonly facts: { readonly memory: { readonly isExhausted: boolean; look(): void } };
 }
@@ -58,13 +55,20 @@ export class Indexer {
   #bytes = 0;
   #measuredBytes = 0;
   #fittingBytes = 0;
+  readonly #task: BackgroundTask = {
+    name: 'indexing',
+    pace: () => (this.#host.backpressure.awaitsIndexes ? 'urgent' : 'prompt'),
+    run: (slice) => this.#host.node.replica !== null && this.#work(this.#host.node.replica, slice),
+  };
 
   constructor(host: IndexerHost) {
     this.#host = host;
     host.events.turnEnded.add((replica) => {
-      if (replica.keyspace.programs.revision !== this.#idleAt) this.#work(replica);
+      if (replica.keyspace.programs.revision !== this.#idleAt)
+        host.world.background.runSoon(this.#task);
       host.waiting.wake('index');
     });
+    host.events.closing.add(() => host.world.background.cancel(this.#task));
     host.events.loaded.add(() => {
       this.#idleAt = -1;
     });
@@ -132,7 +136,8 @@ export class Indexer {
     return hasWorked;
   }
 
-  #work({ keyspace, snapshots, turns }: Replica): void {
+  /** Returns whether work is left. */
+  #work({ keyspace, snapshots, turns }: Replica, slice: Slice): boolean {
     const { backpressure, facts } = this.#host;
     // Held writes go on in the next turn, so held searches come first.
     if (backpressure.awaitsIndexes) turns.request();
@@ -140,34 +145,32 @@ export class Indexer {
     if (snapshots.isLoading || !hasIndexes(keyspace)) {
       indexesOf(keyspace).clear();
       this.#idleAt = keyspace.programs.revision;
-      return;
+      return false;
     }
     const all = indexesOf(keyspace).all();
     this.#noteSize(indexesOf(keyspace).bytes);
-    this.#slice(all, CHANGES_MICROSECONDS, (index) => index.changedKeys > 0 && this.#step(index));
+    stepAll(all, slice, (index) => index.changedKeys > 0 && this.#step(index));
     // The reserve is not for builds.
     const mayStep = (index: SearchIndex): boolean =>
       index.changedKeys > 0 || !(index.isBuilding && facts.memory.isExhausted);
-    if (this.#slice(all, BUILD_MICROSECONDS, (index) => mayStep(index) && this.#step(index)))
-      turns.request();
+    const hasMore = stepAll(all, slice, (index) => mayStep(index) && this.#step(index));
     // Deletions must pass while it is paused.
     backpressure.awaitsIndexes =
       !this.#isPaused && all.some((index) => index.changedKeys > SMALL_BACKLOG);
+    this.#host.waiting.wake('index');
+    return hasMore;
   }
+}
 
-  /** Takes turns among the indexes. Returns whether work is left. */
-  #slice(
-    indexes: SearchIndex[],
-    microseconds: number,
-    step: (index: SearchIndex) => boolean,
-  ): boolean {
-    const { clock } = this.#host.world;
-    const end = clock.microseconds() + microseconds;
-    let busy = indexes;
-    for (let keys = 0; busy.length > 0 && keys < SLICE_KEYS && clock.microseconds() < end; keys++)
-      busy = busy.filter(step);
-    return busy.length > 0;
-  }
+/** Takes turns among the indexes, at least once. Returns whether work is left. */
+function stepAll(
+  indexes: SearchIndex[],
+  slice: Slice,
+  step: (index: SearchIndex) => boolean,
+): boolean {
+  let busy = indexes.filter(step);
+  while (busy.length > 0 && !slice.isOver()) busy = busy.filter(step);
+  return busy.length > 0;
 }
 
 function defines({ command }: Call): boolean {

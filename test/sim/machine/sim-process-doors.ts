@@ -1,5 +1,6 @@
 import type { Prng } from '../../../src/base/prng.ts';
 import type { LinkWorld } from '../../../src/replica/links/peer-link.ts';
+import { BackgroundBudget } from '../../../src/world/background/budget.ts';
 import type { Directory } from '../../../src/world/directory.ts';
 import { sharedScripts } from '../../../src/world/lua-scripts.ts';
 import type { SnapshotStores } from '../../../src/world/snapshot-store.ts';
@@ -44,6 +45,7 @@ export function worldOf(process: SimProcess, doors: ProcessDoors): World {
     clock: new ProcessClock(process),
     random: new ProcessRandom(doors.random),
     timers: new ProcessTimers(process),
+    background: new BackgroundBudget(new ProcessClock(process), new ProcessTimers(process)),
     network: doors.network,
     files: doors.files,
     snapshots: doors.snapshots,

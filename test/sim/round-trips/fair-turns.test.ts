@@ -105,3 +105,20 @@ t.test('reading ahead does not exceed client-query-buffer-limit', async (t) => {
   charge(cluster, 'set', 0.04);
   t.equal(pipe(cluster, [A], [['SET', 'k', 'v'.repeat(2000)]], 1500).length, 1);
 });
+
+t.test('writes do not pay for a mass expiry, and do not hold it up', async (t) => {
+  const cluster = new DistantCluster(ZONES);
+  const fill = "for i = 1, 5000 do redis.call('SET', i, i, 'PX', 30) end";
+  cluster.ask(cluster.connect(A), ['EVAL', fill, '0']);
+  const { keyspace } = cluster.node(A).server.node.replica;
+  const advance = keyspace.advance.bind(keyspace);
+  const deleted: number[] = [];
+  keyspace.advance = (...entry) => {
+    const before = keyspace.expired;
+    advance(...entry);
+    deleted.push(keyspace.expired - before);
+  };
+  cluster.load(A, 2, ['SET', 'k', 'v'], 0);
+  cluster.pass(60);
+  t.same([keyspace.size, deleted.filter((count) => count > 32)], [1, [1000]]);
+});

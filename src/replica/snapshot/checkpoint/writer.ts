@@ -4,34 +4,15 @@ import type {
   RecordSink,
   SnapshotWriting,
 } from '../../../keyspace/snapshot/writing.ts';
+import type { BackgroundTask, Pace, Slice } from '../../../world/background/budget.ts';
 import { BLOB_BYTES, BLOB_LEVEL, type SnapshotBatch } from '../../../world/snapshot-store.ts';
-import type { Timer, World } from '../../../world/world.ts';
+import type { World } from '../../../world/world.ts';
 import type { Urgency } from '../../space/log-bound.ts';
 import type { SnapshotDisk } from '../store/disk.ts';
 import { cutRecord, pieceScratch, tombstone } from '../store/record.ts';
 
-/** How long writing a checkpoint holds a turn, and then pauses for other users of process and disk. */
-interface Pace {
-  readonly microseconds: number;
-  readonly records: number;
-  readonly pause: number;
-}
-
-/** Without writes, for the first `QUICK_RECORDS`: a small checkpoint is soon done. */
-const QUICK: Pace = { microseconds: 4000, records: 1024, pause: 1 };
+/** Without writes, so many records are written briskly: a small checkpoint is soon done. */
 const QUICK_RECORDS = 2048;
-/** Without writes, after that: there may be reads. */
-const STEADY: Pace = { microseconds: 1000, records: 256, pause: 3 };
-/**
- * During writes: an eighth of the time, in slices shorter than a commit. With a third, p99 was 4 times what
- * it is without a checkpoint, because the log shares the disk.
- */
-const GENTLE: Pace = { microseconds: 350, records: 96, pause: 2 };
-/** While the log outgrows its limit: half the time, and then most of it, since writers are about to wait. */
-const BRISK: Pace = { microseconds: 1500, records: 1024, pause: 1 };
-const FLAT_OUT: Pace = { microseconds: 5000, records: 4096, pause: 0 };
-/** Records between two looks at the clock. */
-const SLICE_RECORDS = 8;
 /**
  * Size of a batch for the store. Each batch is synced, and the log has to wait for the disk
  * meanwhile.
@@ -46,7 +27,8 @@ const MAX_BATCHES = 2;
  * Writes the records of one checkpoint to the store: those that are due, slice by slice, and those
  * that must be written now because they are about to change.
  */
-export class CheckpointWriter implements RecordSink {
+export class CheckpointWriter implements RecordSink, BackgroundTask {
+  readonly name = 'snapshot-write';
   readonly #world: World;
   readonly #disk: SnapshotDisk;
   readonly #level: FeatureLevel | undefined;
@@ -59,12 +41,8 @@ export class CheckpointWriter implements RecordSink {
   #batch: SnapshotBatch | null = null;
   #batchBytes = 0;
   #batches = 0;
-  #timer: Timer | null = null;
   #isComplete = false;
   #isOver = false;
-  #sliceEnd = 0;
-  #sliceRecords = 0;
-  #pace: Pace = QUICK;
   /** Total bytes of the records written. */
   bytes = 0;
 
@@ -92,7 +70,7 @@ export class CheckpointWriter implements RecordSink {
 
   start(writing: SnapshotWriting, delay: number): void {
     this.#writing = writing;
-    this.#later(delay);
+    this.#world.background.request(this, delay);
   }
 
   put(place: RecordPlace, payload: Buffer): number {
@@ -122,41 +100,21 @@ export class CheckpointWriter implements RecordSink {
     this.#batchBytes += key.length + value.length;
   }
 
-  #later(delay: number): void {
-    this.#timer = this.#world.timers.after(delay, () => {
-      this.#timer = null;
-      this.#slice();
-    });
+  pace(): Pace {
+    const urgency = this.#urgency();
+    if (urgency !== 'none') return urgency === 'all' ? 'urgent' : 'brisk';
+    if (!this.#isQuiet()) return 'gentle';
+    return (this.#writing?.written ?? 0) < QUICK_RECORDS ? 'brisk' : 'steady';
   }
 
-  #slice(): void {
+  run(slice: Slice): boolean {
     const writing = this.#writing;
-    if (this.#isOver || writing === null) return;
-    if (!this.#isComplete) {
-      this.#pace = this.#choosePace(writing);
-      this.#sliceEnd = this.#world.clock.microseconds() + this.#pace.microseconds;
-      this.#sliceRecords = 0;
-      this.#isComplete = writing.step(() => this.#isEnough());
-      this.#advanced?.();
-    }
+    if (this.#isOver || this.#isComplete || writing === null) return false;
+    this.#isComplete = writing.step(() => this.#batchBytes >= BATCH_BYTES || slice.isOver());
+    this.#advanced?.();
     if (this.#batchBytes >= BATCH_BYTES || this.#isComplete) this.#flush();
     if (this.#isComplete) this.#finishIfDone();
-    else if (this.#batches < MAX_BATCHES) this.#later(this.#pace.pause);
-  }
-
-  #choosePace({ written }: SnapshotWriting): Pace {
-    const urgency = this.#urgency();
-    if (urgency !== 'none') return urgency === 'all' ? FLAT_OUT : BRISK;
-    if (!this.#isQuiet()) return GENTLE;
-    return written < QUICK_RECORDS ? QUICK : STEADY;
-  }
-
-  #isEnough(): boolean {
-    if (this.#batchBytes >= BATCH_BYTES) return true;
-    this.#sliceRecords++;
-    if (this.#sliceRecords > this.#pace.records) return true;
-    if (this.#sliceRecords % SLICE_RECORDS !== 0) return false;
-    return this.#world.clock.microseconds() > this.#sliceEnd;
+    return !this.#isComplete && this.#batches < MAX_BATCHES;
   }
 
   #flush(): void {
@@ -173,7 +131,7 @@ export class CheckpointWriter implements RecordSink {
         return;
       }
       if (this.#isComplete) this.#finishIfDone();
-      else if (this.#timer === null) this.#later(0);
+      else this.#world.background.request(this);
     });
   }
 
@@ -182,14 +140,13 @@ export class CheckpointWriter implements RecordSink {
   }
 
   #end(error: Error | null): void {
-    this.#isOver = true;
-    this.#timer?.cancel();
+    this.stop();
     this.#done(error);
   }
 
   /** Stops; nothing is called back any more. */
   stop(): void {
     this.#isOver = true;
-    this.#timer?.cancel();
+    this.#world.background.cancel(this);
   }
 }

@@ -1,6 +1,7 @@
 import { SECOND_LEVEL } from '../../../base/feature-level.ts';
 import type { LogIndex } from '../../../base/ids.ts';
 import type { Member } from '../../../raft/configuration.ts';
+import type { BackgroundTask, Slice } from '../../../world/background/budget.ts';
 import type { SnapshotEntry } from '../../../world/snapshot-store.ts';
 import type { Timer } from '../../../world/world.ts';
 import type { Frame } from '../../links/frame.ts';
@@ -27,8 +28,6 @@ import {
 
 /** With more bytes than this buffered in the socket, nothing is added until a chunk is acknowledged. */
 const MAX_BUFFERED_BYTES: number = 256 * 1024;
-/** Maximum reads of the store in one turn, if it answers at once. */
-const MAX_READS = 64;
 /** Milliseconds between checks of these timeouts. */
 const WATCH_MS = 500;
 /**
@@ -62,7 +61,11 @@ export class SnapshotSender {
   #mostBytes = -1;
   readonly #window = new SendWindow();
   #isReading = false;
-  #isPumping = false;
+  readonly #task: BackgroundTask = {
+    name: 'snapshot-send',
+    pace: () => 'prompt',
+    run: (slice) => this.#sendSome(slice),
+  };
   #lastProgress: number;
   #lastSign: number;
 
@@ -266,11 +269,13 @@ export class SnapshotSender {
     return !this.#isSnapshotGone();
   }
 
-  /** Sends what the window allows, one read of the store at a time. */
   #pump(): void {
-    if (this.#isPumping) return;
-    this.#isPumping = true;
-    for (let reads = 0; reads < MAX_READS && this.#mayRead(); reads++) {
+    if (this.#mayRead()) this.#setup.world.background.runSoon(this.#task);
+  }
+
+  /** Sends what the window allows, one read of the store at a time. Returns whether it allows more. */
+  #sendSome(slice: Slice): boolean {
+    while (this.#mayRead() && !slice.isOver()) {
       const snapshot = this.#snapshot;
       this.#isReading = true;
       snapshot?.next((error, entries) => {
@@ -287,7 +292,7 @@ export class SnapshotSender {
         }
       });
     }
-    this.#isPumping = false;
+    return this.#mayRead();
   }
 
   #sendChunk(snapshot: OutgoingSnapshot, entries: readonly SnapshotEntry[]): void {

@@ -11,6 +11,7 @@ import type { Placement } from '../../../slots/placement.ts';
 import { needsFourthLevel } from '../../../slots/placement.ts';
 import { formatRanges, rangeAt } from '../../../slots/ranges.ts';
 import type { Attempt, EpochRange } from '../../../slots/state.ts';
+import type { BackgroundTask, Slice } from '../../../world/background/budget.ts';
 import type { Calls } from '../calls/calls.ts';
 import type { LockQueue } from '../cross-group/lock-queue.ts';
 import type { Done, GroupsHost } from '../host.ts';
@@ -20,8 +21,11 @@ import type { ClockOffset } from './clock-offset.ts';
 import { TOO_OLD_FOR_AUTOMATIC_RULES, TOO_OLD_FOR_RULES } from './intake.ts';
 import { OutgoingKeys } from './outgoing-keys.ts';
 
-/** Building or applying a piece takes a few milliseconds. */
-const PIECE_BYTES = 256 * 1024;
+/** A piece grows in steps while the turn has time. The target applies it without a pause. */
+const STEP_BYTES = 64 * 1024;
+const MAX_STEPS = 4;
+const PIECE_BYTES = MAX_STEPS * STEP_BYTES;
+/** A piece that was cut short counts as a fraction. */
 const MAX_PIECES_IN_FLIGHT = 3;
 /** Milliseconds after which slots are released although their clients write faster than they are copied. */
 const MAX_CATCH_UP = 120_000;
@@ -75,6 +79,15 @@ export class Transfer {
   #isTargetFit: boolean;
   #sent = 0;
   #stored = 0;
+  #inFlight = 0;
+  readonly #task: BackgroundTask = {
+    name: 'slot-move',
+    pace: () => (this.#phase === 'released' ? 'urgent' : 'prompt'),
+    run: (slice) => {
+      this.advance(slice);
+      return false;
+    },
+  };
   /** The last piece had room to spare. */
   #hasCaughtUp = false;
   #drainsSince: number | null = null;
@@ -117,21 +130,24 @@ export class Transfer {
     return this.#setup.store.view?.state.placement?.version !== this.#placement?.version;
   }
 
-  /** Sends one piece, or releases the slots. */
-  advance(): void {
+  /** Sends one piece, or releases the slots. Without a slice, a piece waits for one. */
+  advance(slice?: Slice): void {
     if (this.#phase !== 'copying' && this.#phase !== 'released') return;
     if (this.#keys.isVoid || this.#hasOldRules) {
       this.end('again');
       return;
     }
     const inFlight = this.#sent - this.#stored;
-    if (inFlight >= (this.#stored === 0 ? 1 : MAX_PIECES_IN_FLIGHT)) return;
+    if (this.#stored === 0 ? inFlight > 0 : this.#inFlight >= MAX_PIECES_IN_FLIGHT) return;
     const isLate = this.#setup.host.now() - this.#startedAt > MAX_CATCH_UP + this.bytes / 1000;
     const { offset, replica } = this.#setup;
     if (this.#isAskingTime) return;
     if (this.#phase === 'copying' && (this.#hasCaughtUp || (isLate && this.#stored > 0))) {
       if (inFlight === 0 && this.#isUnlocked()) this.#release();
-    } else if (this.#isTargetFit && offset.isFresh(replica.clock.read())) this.#send();
+    } else if (this.#isTargetFit && offset.isFresh(replica.clock.read())) {
+      if (slice === undefined) this.#setup.host.world.background.runSoon(this.#task);
+      else this.#send(slice);
+    }
     // Behind a piece, the answer would be late.
     else if (inFlight === 0) this.#askTime();
   }
@@ -171,11 +187,21 @@ export class Transfer {
     });
   }
 
-  #send(): void {
+  /** Returns what the piece counts among those in flight. */
+  #fill(keys: MovedKeys, slice: Slice): number {
+    for (let steps = 1; ; steps++) {
+      this.#hasCaughtUp = this.#keys.fill(keys, keys.size + STEP_BYTES);
+      if (this.#hasCaughtUp || steps === MAX_STEPS || keys.size >= PIECE_BYTES) return 1;
+      if (!slice.hasTime) return Math.max(steps, Math.floor(keys.size / STEP_BYTES)) / MAX_STEPS;
+    }
+  }
+
+  #send(slice: Slice): void {
     const { offset, replica, source, attempt, slots, bytes } = this.#setup;
     const keys = new MovedKeys(offset.shift);
+    let weight: number;
     try {
-      this.#hasCaughtUp = this.#keys.fill(keys, PIECE_BYTES);
+      weight = this.#fill(keys, slice);
       if (this.#hasCaughtUp && this.#phase === 'released') {
         this.#keys.addDeadlines(keys);
         this.#phase = 'sent';
@@ -191,7 +217,11 @@ export class Transfer {
     const needs = { bytes: piece.number === 0 ? bytes : 0, databases: replica.keyspace.count };
     const message = { piece, needs: this.#releasedAt === null ? needs : null, shift: keys.shift };
     const { size, level } = keys;
-    this.#call(message, keys.bytes, (reply) => this.#answered(explained(reply, level), size));
+    this.#inFlight += weight;
+    this.#call(message, keys.bytes, (reply) => {
+      this.#inFlight -= weight;
+      this.#answered(explained(reply, level), size);
+    });
   }
 
   #answered(reply: Reply, bytes: number): void {

@@ -10,6 +10,7 @@ import { ErrorReply, isError } from '../../../resp/reply.ts';
 import type { SlotRange } from '../../../slots/ranges.ts';
 import { ALL_SLOTS } from '../../../slots/ranges.ts';
 import { served } from '../../../slots/state.ts';
+import type { Slice } from '../../../world/background/budget.ts';
 import type { SnapshotEntry, StoreView } from '../../../world/snapshot-store.ts';
 import type { World } from '../../../world/world.ts';
 import { ExportMemory } from './export-memory.ts';
@@ -19,8 +20,6 @@ import { NotExportable, Translation } from './translation.ts';
 /** Limits of one read from the store. */
 const READ_ENTRIES = 1000;
 const READ_BYTES: number = 512 * 1024;
-/** Translating holds the turn for about this long. */
-const SLICE_MICROSECONDS = 2000;
 const COLLECTION_POLL_MS = 100;
 
 const ENDED = new ErrorReply('ERR the export was ended');
@@ -159,19 +158,25 @@ export class ExportRun {
 
   /** Goes on until there is output, a failure or the result. */
   #drive<T>(work: Translating<T>, output: Done<Buffer>, finished: (result: T) => void): void {
-    const { clock, timers } = this.#setup.world;
+    const { background } = this.#setup.world;
     this.#fail = output;
     const resume = (entries: readonly SnapshotEntry[]): void => {
+      const run = (slice: Slice): boolean => {
+        translate(entries, slice);
+        return false;
+      };
+      background.request({ name: 'export', pace: () => 'prompt', run });
+    };
+    const translate = (entries: readonly SnapshotEntry[], slice: Slice): void => {
       if (this.ending !== null || !this.#hasRoom(() => resume(entries))) return;
-      const until = clock.microseconds() + SLICE_MICROSECONDS;
       let step = this.#step(work, entries);
-      while (step?.done === false && step.value === null && clock.microseconds() < until) {
+      while (step?.done === false && step.value === null && slice.hasTime) {
         step = this.#step(work, []);
       }
       if (step === null) return;
       if (step.done === true || Buffer.isBuffer(step.value)) this.#settle();
       if (step.done === true) finished(step.value);
-      else if (step.value === null) timers.turnEnd(() => resume([]));
+      else if (step.value === null) resume([]);
       else if (Buffer.isBuffer(step.value)) output(step.value);
       else {
         const query = { ...step.value, limit: READ_ENTRIES, maxBytes: READ_BYTES };
@@ -181,7 +186,7 @@ export class ExportRun {
         });
       }
     };
-    timers.turnEnd(() => resume([]));
+    resume([]);
   }
 
   /** If not, the export has ended, or `retry` is called later. */
