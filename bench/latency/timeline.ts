@@ -33,7 +33,7 @@ async function rejoin(cluster: RealCluster, node: RealNode): Promise<void> {
 export const PHASES: readonly Phase[] = [
   { name: 'start', length: 1, act: async () => {} },
   {
-    name: 'other commands',
+    name: 'another mix',
     length: 1,
     async act({ load }, milliseconds) {
       const { mix } = load;
