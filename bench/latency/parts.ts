@@ -21,8 +21,8 @@ async function failOver({ servers, load }: Run, milliseconds: number) {
 }
 
 /**
- * The p99 of a new cluster's first `seconds`. If the leader is killed after `killAfter` seconds, `failover` is
- * the p99 after the election, divided by that of the last `seconds` before the kill.
+ * The p99 of a new cluster's first `seconds`. If the leader is killed after `killAfter` seconds,
+ * `failover` is the p99 after the election, divided by that of the last `seconds` before the kill.
  */
 export async function measureStart(
   subject: Subject,

@@ -26,7 +26,7 @@ const MAX_EXTRA_MINUTES = 10;
 const MAX_RECOVERY_MS: number = Math.min(MINUTE, EVERY * 1000);
 const SAMPLE_MS = 2000;
 const MAX_PRINTED_PROBLEMS = 20;
-/** The default size, or less if the log would not fill about 15 times. A request adds 270 bytes on average. */
+/** The default size, or less so that the log fills about 15 times. A request adds about 270 bytes. */
 const LOG_BYTES: number = Math.min(
   128e6,
   Math.max(1e6, Math.round((270 * RATE * 60 * MINUTES) / 15)),
