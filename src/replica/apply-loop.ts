@@ -14,11 +14,12 @@ const SLICE_MICROSECONDS = 1000;
  */
 const MAX_SLICE_MICROSECONDS = 8000;
 /** The cost of an entry is averaged over about so many, from slices of at least so many. */
-const AVERAGED_ENTRIES = 1024;
+const AVERAGED_ENTRIES = 256;
 const MIN_SAMPLE = 16;
 /** A plain command costs between these, with cold code the most. Costly ones are timed for each client. */
 const MIN_ENTRY_MICROSECONDS = 1;
-const MAX_ENTRY_MICROSECONDS = 50;
+const MAX_ENTRY_MICROSECONDS = 200;
+const INITIAL_ENTRY_MICROSECONDS = 25;
 
 /** An {@link Applier}, or what a witness has in its place. */
 export type EntryReader = Pick<Applier, 'applied' | 'apply' | 'continueAfter'>;
@@ -40,8 +41,9 @@ export class ApplyLoop {
   /** When the last slice ended, if it has left entries over. */
   #interruptedAt: number = Number.POSITIVE_INFINITY;
   #sampledEntries = 0;
+  totalMicroseconds = 0;
   /** What applying a plain entry has recently cost. */
-  entryMicroseconds: number = MAX_ENTRY_MICROSECONDS / 2;
+  entryMicroseconds: number = INITIAL_ENTRY_MICROSECONDS;
   #delay: Timer | null = null;
   /** A delayed entry is due now. */
   #delayIsOver = false;
@@ -87,6 +89,7 @@ export class ApplyLoop {
   readonly #sliceIsOver = (): boolean => this.#world.clock.microseconds() > this.#sliceEnd;
 
   #sample(entries: number, microseconds: number): void {
+    this.totalMicroseconds += microseconds;
     if (entries < MIN_SAMPLE) return;
     const each = Math.min(
       Math.max(MIN_ENTRY_MICROSECONDS, microseconds / entries),

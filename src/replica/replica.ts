@@ -172,9 +172,8 @@ export class Replica {
     this.#start();
   }
 
-  /** What applying a plain entry has recently cost. */
-  get entryMicroseconds(): number {
-    return this.#applyLoop.entryMicroseconds;
+  get applyCost(): Readonly<Pick<ApplyLoop, 'entryMicroseconds' | 'totalMicroseconds'>> {
+    return this.#applyLoop;
   }
 
   #start(): void {

@@ -11,7 +11,7 @@ export class PackedEdit {
   /** `added`: most chars that the added elements take in packed form. */
   constructor(packed: string, added: number) {
     this.#bytes = scratchOf(packed.length + added);
-    this.#length = this.#bytes.latin1Write(packed, 0);
+    this.#length = packed === '' ? 0 : this.#bytes.latin1Write(packed, 0);
   }
 
   get length(): number {

@@ -2,14 +2,10 @@ import { type LogIndex, NO_INDEX, nextIndex } from '../../base/ids.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Shared } from '../node/shared.ts';
+import { BacklogTarget } from '../session/flow/backlog-target.ts';
 import { MIN_WINDOW, type Scheduler } from '../session/flow/share.ts';
 import type { Session } from '../session/session.ts';
 
-/** Applying all admitted writes should take this many microseconds, plus so many times a commit's. */
-const BACKLOG_MICROSECONDS = 3000;
-const BACKLOG_COMMITS = 1.5;
-/** The shortest of so many commits counts, so that one slow sync admits no large backlog. */
-const COMMIT_SAMPLES = 8;
 /** Storing and sending an entry counts a microsecond for so many bytes. */
 const ENTRY_BYTES_PER_MICROSECOND = 512;
 /** Clients with long pipelines are counted anew after this many microseconds. */
@@ -32,15 +28,18 @@ export class FairTurns implements Scheduler<Session> {
   /** The entry whose commit is being timed, and since when. */
   #timed: LogIndex = NO_INDEX;
   #timedFrom = 0;
-  readonly #commitTimes: number[] = [];
-  #backlog: number = BACKLOG_MICROSECONDS;
+  /** The time since then in which there was nothing to admit or apply. */
+  #idle = 0;
+  /** As of the last check: nothing was left to apply, and the applier's total time. */
+  #isCaughtUp = false;
+  #checkedAt = 0;
+  #applyTime = 0;
+  readonly #backlog: BacklogTarget = new BacklogTarget();
 
   constructor(host: FairTurnsHost) {
     this.#host = host;
-    host.events.turnEnded.add(({ raft }) => {
-      if (this.#timed === NO_INDEX) return;
-      if (raft.last < this.#timed) this.#timed = NO_INDEX;
-      else if (raft.commit >= this.#timed) this.#committed();
+    host.events.turnEnded.add((replica) => {
+      if (this.#timed !== NO_INDEX) this.#followCommit(replica);
     });
     host.events.leadershipChanged.add(() => {
       this.#timed = NO_INDEX;
@@ -60,10 +59,12 @@ export class FairTurns implements Scheduler<Session> {
       return Number.POSITIVE_INFINITY;
     const { count, bytes } = replica.proposals;
     const entryCost =
-      replica.entryMicroseconds + bytes / Math.max(1, count) / ENTRY_BYTES_PER_MICROSECOND;
-    const all = this.#backlog / Math.max(entryCost, cost);
+      replica.applyCost.entryMicroseconds +
+      bytes / Math.max(1, count) / ENTRY_BYTES_PER_MICROSECOND;
+    const all = this.#backlog.microseconds / Math.max(entryCost, cost);
     // It may use the room that the others leave.
     const window = Math.floor(Math.max(MIN_WINDOW, all / senders, all - count + session.pending));
+    this.#noteProgress(replica);
     if (window > session.pending) this.#timeNextEntry(replica);
     return Math.min(window, LIMITS.unappliedCommands);
   }
@@ -87,14 +88,25 @@ export class FairTurns implements Scheduler<Session> {
     if (this.#timed !== NO_INDEX) return;
     this.#timed = nextIndex(raft.last);
     this.#timedFrom = this.#now;
+    this.#idle = 0;
   }
 
-  /** A slow disk or link needs more entries in flight for the same throughput. */
-  #committed(): void {
-    const times = this.#commitTimes;
-    this.#timed = NO_INDEX;
-    if (times.push(this.now() - this.#timedFrom) > COMMIT_SAMPLES) times.shift();
-    this.#backlog = BACKLOG_MICROSECONDS + BACKLOG_COMMITS * Math.min(...times);
+  #noteProgress({ applied, raft, applyCost }: Replica): void {
+    this.#isCaughtUp = applied >= raft.commit;
+    this.#checkedAt = this.#now;
+    this.#applyTime = applyCost.totalMicroseconds;
+  }
+
+  #followCommit(replica: Replica): void {
+    const { raft, applyCost } = replica;
+    const now = this.now();
+    if (this.#isCaughtUp && this.#postponed.length === 0)
+      this.#idle += now - this.#checkedAt - (applyCost.totalMicroseconds - this.#applyTime);
+    this.#noteProgress(replica);
+    const isCommitted = raft.commit >= this.#timed;
+    if (isCommitted) this.#backlog.committed(now - this.#timedFrom, this.#idle);
+    // The command that was admitted may have been no write.
+    if (isCommitted || raft.last < this.#timed) this.#timed = NO_INDEX;
   }
 
   postpone(session: Session): void {
