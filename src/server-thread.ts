@@ -47,7 +47,7 @@ import type { OwnerOrder } from './world/service/owner.ts';
 import type { ServiceMessage, ServiceStart } from './world/service/service.ts';
 import { isUnderSystemd } from './world/service/systemd.ts';
 import { declareTemporary } from './world/service/temporary-data.ts';
-import type { World } from './world/world.ts';
+import type { Timers, World } from './world/world.ts';
 
 export const hooks: LoaderHooks = {
   ready: () => {},
@@ -131,10 +131,10 @@ async function serve(
     if (why !== undefined) reportFailure('EXITED', why);
     tell({ kind: 'ends', code });
     // Data that sockets have accepted leaves first.
-    setImmediate(() => process.exit(code));
+    world.timers.turnEnd(() => process.exit(code));
   };
   const vouch = (orders: LifeOrders): void => tell({ kind: 'life', orders });
-  const restart = restarter(config, start.changes);
+  const restart = restarter(config, start.changes, world.timers);
   const server = new Server({ world, config, logger, exited, restart, vouch });
   roleLetter = () => (server.node.replica?.isLeader === true ? 'M' : 'S');
   logger.notice(`balsa ${VERSION}, pid ${process.pid}, ${world.process.runtime}, starting`);
@@ -171,9 +171,9 @@ function followOwner(server: Server): void {
   const node = reportToOwner(server, (report) => tell({ kind: 'report', report }));
   if (node === null) return;
   parentPort?.on('message', (message: ToServer | OwnerOrder) => {
-    // Between two immediates, the event loop reads all sockets.
+    // Between the ends of two turns, the event loop reads all sockets.
     if (message.kind === 'flush')
-      setImmediate(() => setImmediate(tell, { kind: 'report', report: { kind: 'flushed' } }));
+      server.later(() => server.later(() => tell({ kind: 'report', report: { kind: 'flushed' } })));
     if (message.kind === 'link' || message.kind === 'advance') node.follow(message);
   });
 }
@@ -184,14 +184,14 @@ function callHooks(server: Server): void {
 }
 
 /** Asks for a new thread. Changed settings go along, because a password may be among them. */
-function restarter(config: Config, earlier: ConfigChanges): () => void {
+function restarter(config: Config, earlier: ConfigChanges, timers: Timers): () => void {
   const names = new Set(earlier.keys());
   config.onChange((name) => {
     if (config.isChosen(name)) names.add(name);
   });
   return () => {
     tell({ kind: 'restart', changes: new Map(config.get([...names])) });
-    setImmediate(() => process.exit(0));
+    timers.turnEnd(() => process.exit(0));
   };
 }
 

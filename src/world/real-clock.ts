@@ -1,6 +1,7 @@
 // The global of this name is a getter, which would run with every look at the clock.
 import { performance } from 'node:perf_hooks';
 import { asMonotonicMs, asUnixMs, type MonotonicMs, type UnixMs } from '../base/ids.ts';
+import { TurnEnds } from './network/turn-ends.ts';
 import type { Clock, Timer, Timers } from './world.ts';
 
 export class RealClock implements Clock {
@@ -23,12 +24,14 @@ const LONGEST_DELAY = 2 ** 31 - 1;
 const COARSE_DELAY = 50;
 
 export class RealTimers implements Timers {
+  readonly turnEnds: TurnEnds = new TurnEnds(new RealClock());
+
   after(delay: number, callback: () => void): Timer {
     return new RealTimer(delay, callback);
   }
 
   turnEnd(callback: () => void): void {
-    setImmediate(callback);
+    this.turnEnds.add(callback);
   }
 }
 

@@ -34,7 +34,7 @@ export function openRealWorld(options: RealWorldOptions = {}): World {
     random: new RealRandom(),
     timers,
     background: new BackgroundBudget(clock, timers),
-    network: new RealNetwork((line) => facts.log(line)),
+    network: new RealNetwork((line) => facts.log(line), timers),
     files: realFiles,
     snapshots: new RealSnapshotStores(),
     directory: new RealDirectory(),

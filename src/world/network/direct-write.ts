@@ -7,7 +7,7 @@ export const NO_DESCRIPTOR = -1;
  * The file descriptor of a connected socket, valid until that is destroyed. Node.js does not
  * document it, and has none on Windows.
  */
-export function descriptorOf(raw: net.Socket): number {
+export function descriptorOf(raw: net.Socket | net.Server): number {
   const descriptor = (raw as { readonly _handle?: { readonly fd?: unknown } | null })._handle?.fd;
   return typeof descriptor === 'number' && descriptor >= 0 ? descriptor : NO_DESCRIPTOR;
 }

@@ -24,7 +24,7 @@ type Internals = Record<symbol, unknown> & {
  * a small command.
  */
 export class ReadBuffer {
-  readonly #bytes: Buffer = Buffer.allocUnsafeSlow(READ_BYTES);
+  readonly bytes: Buffer = Buffer.allocUnsafeSlow(READ_BYTES);
   /** By their length. */
   readonly #views = new Array<Buffer | null>(KEPT_VIEWS).fill(null);
 
@@ -39,20 +39,26 @@ export class ReadBuffer {
     const handle = socket._handle;
     if (fields === null || typeof handle?.useUserBuffer !== 'function') return false;
     if (raw.readableLength > 0) return false;
-    socket[fields.buffer] = this.#bytes;
+    socket[fields.buffer] = this.bytes;
     socket[fields.callback] = (length: number): boolean => {
-      received(this.#view(length));
+      received(this.view(length));
       return true;
     };
-    handle.useUserBuffer(this.#bytes);
+    handle.useUserBuffer(this.bytes);
     return true;
   }
 
-  #view(length: number): Buffer {
-    if (length >= KEPT_VIEWS) return this.#bytes.subarray(0, length);
-    this.#views[length] ??= this.#bytes.subarray(0, length);
+  /** What a read of `length` bytes has just brought. */
+  view(length: number): Buffer {
+    if (length >= KEPT_VIEWS) return this.bytes.subarray(0, length);
+    this.#views[length] ??= this.bytes.subarray(0, length);
     return this.#views[length];
   }
+}
+
+/** Whether this version of Node.js has the fields that {@link ReadBuffer.take} needs. */
+export function canShareBuffer(raw: net.Socket): boolean {
+  return fieldsOf(raw) !== null;
 }
 
 /** The same for all sockets, so they are searched only once. */

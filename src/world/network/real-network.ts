@@ -2,6 +2,7 @@ import { ADDRCONFIG, type LookupAddress, type LookupAllOptions } from 'node:dns'
 import * as net from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { TlsSettings } from '../../base/tls-settings.ts';
+import { RealTimers } from '../real-clock.ts';
 import type {
   Endpoint,
   Listener,
@@ -10,11 +11,15 @@ import type {
   Socket,
   SocketEvents,
 } from '../world.ts';
+import { HandleSocket, type SocketSetup } from './handle-socket.ts';
+import { acceptHandles } from './handles.ts';
+import { HandshakeQueue } from './handshake-queue.ts';
 import { HostLookups } from './host-lookups.ts';
 import { ReadBuffer } from './read-buffer.ts';
 import { RealSocket, SendBuffer } from './real-socket.ts';
 import { RealTls } from './real-tls.ts';
 import type { Expiry } from './tls-material.ts';
+import type { TurnEnds } from './turn-ends.ts';
 import { listenOnPath } from './unix-socket.ts';
 
 /** Connections that the system queues until they are accepted. */
@@ -32,10 +37,14 @@ export class RealNetwork implements Network {
   readonly #tls = new RealTls();
   readonly #readBuffer = new ReadBuffer();
   readonly #lookups: HostLookups = new HostLookups();
+  readonly #turnEnds: TurnEnds;
+  readonly #handshakes: HandshakeQueue;
 
   /** `log` gets errors that occur while accepting, which have no other listener. */
-  constructor(log: (line: string) => void) {
+  constructor(log: (line: string) => void, timers: RealTimers = new RealTimers()) {
     this.#log = log;
+    this.#turnEnds = timers.turnEnds;
+    this.#handshakes = new HandshakeQueue(timers);
   }
 
   useTls(settings: TlsSettings, tell: (text: string) => void): void {
@@ -50,9 +59,13 @@ export class RealNetwork implements Network {
     return new RealListener({
       at,
       events,
-      sendBuffer: this.#sendBuffer,
-      readBuffer: this.#readBuffer,
-      tls: this.#tls,
+      setup: {
+        sendBuffer: this.#sendBuffer,
+        readBuffer: this.#readBuffer,
+        encryption: { tls: this.#tls, handshakes: this.#handshakes, isNeeded: at.tls === true },
+        unixPath: at.unixMode === undefined ? null : Buffer.from(at.host).latin1Slice(),
+      },
+      turnEnds: this.#turnEnds,
       log: this.#log,
     });
   }
@@ -91,9 +104,8 @@ export class RealNetwork implements Network {
 interface RealListenerOptions {
   readonly at: Endpoint;
   readonly events: ListenerEvents;
-  readonly sendBuffer: SendBuffer;
-  readonly readBuffer: ReadBuffer;
-  readonly tls: RealTls;
+  readonly setup: SocketSetup;
+  readonly turnEnds: TurnEnds;
   readonly log: (line: string) => void;
 }
 
@@ -102,21 +114,23 @@ class RealListener implements Listener {
   #closed = false;
   #ready = false;
 
-  constructor({ at, events, sendBuffer, readBuffer, tls, log }: RealListenerOptions) {
+  constructor({ at, events, setup, turnEnds, log }: RealListenerOptions) {
+    const { sendBuffer, readBuffer, encryption, unixPath } = setup;
     this.#server = net.createServer({ noDelay: true, allowHalfOpen: true }, (raw) => {
-      const socket = new RealSocket(
-        sendBuffer,
-        readBuffer,
-        at.unixMode === undefined ? null : at.host,
-      );
-      const isNeeded = at.tls === true;
-      if (isNeeded || tls.accepts) socket.accept(raw, events, { tls, isNeeded });
-      else socket.accept(raw, events);
+      turnEnds.accepted();
+      new RealSocket(sendBuffer, readBuffer, unixPath).accept(raw, events, encryption);
     });
     this.#server.on('listening', () => {
       // Resolving the host may end after close() was called.
       if (this.#closed) this.#server.close();
       else {
+        // A connection that must be encrypted needs a stream anyway.
+        if (!encryption.isNeeded) {
+          acceptHandles(this.#server, (handle, binding) => {
+            turnEnds.accepted();
+            new HandleSocket(handle, binding, setup).accept(events);
+          });
+        }
         this.#ready = true;
         events.ready(null);
       }

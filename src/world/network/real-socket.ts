@@ -5,8 +5,9 @@ import type { Address, ListenerEvents, Security, Socket, SocketEvents } from '..
 import { Dialer } from './dialer.ts';
 import { descriptorOf, NO_DESCRIPTOR, writeDirectly } from './direct-write.ts';
 import { HandshakeError } from './handshake-error.ts';
+import type { HandshakeQueue } from './handshake-queue.ts';
 import type { ReadBuffer } from './read-buffer.ts';
-import type { RealTls } from './real-tls.ts';
+import { HANDSHAKE_PATIENCE, type RealTls } from './real-tls.ts';
 
 /**
  * Pieces up to this total are copied together and sent as one: for small pieces that is cheaper
@@ -17,6 +18,10 @@ const JOIN_BYTES = 32 * 1024;
 /** Joins small pieces; one for all sockets, because a write is over when it returns. */
 export class SendBuffer {
   #bytes: Buffer = Buffer.allocUnsafeSlow(JOIN_BYTES);
+
+  fits(pieces: readonly Uint8Array[]): boolean {
+    return !exceeds(pieces, JOIN_BYTES);
+  }
 
   join(pieces: readonly Uint8Array[]): Buffer {
     let end = 0;
@@ -35,7 +40,9 @@ export class SendBuffer {
 
 const NOWHERE: Address = { host: '', port: 0 };
 /** The first byte of a TLS connection. No client begins a command with it. */
-const HANDSHAKE = 0x16;
+export const HANDSHAKE = 0x16;
+/** A client whose handshake waits in the queue is not read beyond this many bytes. */
+const MAX_HELLO_BYTES = 16 * 1024;
 /**
  * Of encrypted bytes Node tells only in the next turn that they have left; so many are taken to be
  * on their way.
@@ -45,6 +52,7 @@ const UNDER_WAY_BYTES = 16 * 1024;
 /** Whether and how accepted connections are encrypted. */
 export interface Encryption {
   readonly tls: RealTls;
+  readonly handshakes: HandshakeQueue;
   /** If not, a client may do as it likes. */
   readonly isNeeded: boolean;
 }
@@ -79,10 +87,12 @@ export class RealSocket implements Socket {
   #dialer: Dialer | null = null;
   /** What is written meanwhile, unless the connection is to be encrypted. */
   #early: Uint8Array[] | null = null;
+  /** Takes the input of an accepted connection until that is known to be plain, or its handshake begins. */
+  #opening: ((bytes: Buffer) => void) | null = null;
 
   /** Both buffers are shared with other sockets. */
   constructor(sendBuffer: SendBuffer, readBuffer: ReadBuffer, unixPath: string | null = null) {
-    this.#unixPath = unixPath === null ? null : Buffer.from(unixPath).latin1Slice();
+    this.#unixPath = unixPath;
     this.#sendBuffer = sendBuffer;
     this.#readBuffer = readBuffer;
   }
@@ -131,7 +141,7 @@ export class RealSocket implements Socket {
       if (this.#ending) return;
       this.#takeAddresses(raw);
       if (this.#keepAlive > 0) this.setKeepAlive(this.#keepAlive);
-      this.#listenToData(raw, events);
+      this.#listenToData(raw);
       events.connected?.();
     });
   }
@@ -149,7 +159,7 @@ export class RealSocket implements Socket {
       this.#watchErrors(secure);
       secure.on('secureConnect', () => {
         if (this.#ending) return;
-        this.#secured(secure);
+        this.#secured(secure, secure.getPeerCertificate());
         this.#listen(secure, events);
         events.connected?.();
       });
@@ -160,40 +170,67 @@ export class RealSocket implements Socket {
   accept(raw: net.Socket, listener: ListenerEvents, encryption: Encryption | null = null): void {
     this.#takeAddresses(raw);
     this.#watch(raw);
-    if (encryption?.isNeeded === true) {
-      this.#below = raw;
-      this.#events = listener.accepted(this);
-      if (!this.#ending) this.#encrypt(raw, encryption.tls, this.#events);
-      return;
-    }
-    this.#raw = raw;
+    if (encryption?.isNeeded === true) this.#below = raw;
+    else this.#raw = raw;
     const events = listener.accepted(this);
     this.#events = events;
-    if (encryption?.tls.accepts !== true) {
-      this.#listen(raw, events);
-      return;
+    if (encryption?.isNeeded === true) this.#queueHandshake(raw, encryption, events);
+    else if (encryption?.tls.accepts === true) {
+      this.#opening = (first): void => {
+        this.#opening = null;
+        if (first[0] === HANDSHAKE) this.#queueHandshake(raw, encryption, events);
+        this.receive(first);
+      };
     }
-    this.#listenToEnd(raw, events);
-    raw.once('data', (first: Buffer) => {
-      if (first[0] === HANDSHAKE) {
-        this.#raw = null;
-        this.#below = raw;
-        raw.pause();
-        raw.unshift(first);
-        this.#encrypt(raw, encryption.tls, events);
-        return;
-      }
-      this.#listenToData(raw, events);
-      if (!this.#ending) events.data(first);
+    this.#listen(raw, events);
+  }
+
+  /** Takes bytes that were read from this connection. */
+  readonly receive = (bytes: Buffer): void => {
+    if (this.#ending) return;
+    if (this.#opening === null) this.#events?.data(bytes);
+    else this.#opening(bytes);
+  };
+
+  /**
+   * A connection enters the queue with its first bytes, because those cause the work. It is still read
+   * while it waits, so that a client that gives up costs no handshake.
+   */
+  #queueHandshake(raw: net.Socket, { tls, handshakes }: Encryption, events: SocketEvents): void {
+    this.#raw = null;
+    this.#below = raw;
+    let hello = Buffer.alloc(0);
+    const timeout = setTimeout(() => {
+      this.#error = new HandshakeError('TLS handshake timeout');
+      this.destroy();
+    }, HANDSHAKE_PATIENCE).unref();
+    const ended = (): void => this.destroy();
+    const begin = (): void => {
+      clearTimeout(timeout);
+      if (raw.destroyed) return;
+      this.#opening = null;
+      raw.off('end', ended).off('data', this.receive).pause();
+      raw.unshift(hello);
+      hello = Buffer.alloc(0);
+      this.#encrypt(raw, tls, events);
+    };
+    this.#opening = (bytes): void => {
+      hello = Buffer.concat([hello, bytes]);
+      if (hello.length > MAX_HELLO_BYTES) raw.pause();
+      handshakes.add(begin);
+    };
+    raw.on('end', ended).on('close', () => {
+      clearTimeout(timeout);
+      handshakes.remove(begin);
     });
   }
 
   #encrypt(raw: net.Socket, tls: RealTls, events: SocketEvents): void {
     tls.accept(raw, {
-      secured: (socket) => {
+      secured: (socket, certificate) => {
         if (this.#ending) return;
         this.#watchErrors(socket);
-        this.#secured(socket);
+        this.#secured(socket, certificate);
         events.secured?.();
         this.#listen(socket, events);
       },
@@ -203,10 +240,8 @@ export class RealSocket implements Socket {
     });
   }
 
-  #secured(socket: TLSSocket): void {
+  #secured(socket: TLSSocket, { subject }: Partial<PeerCertificate>): void {
     this.#raw = socket;
-    // Without a certificate this is an empty object.
-    const { subject }: Partial<PeerCertificate> = socket.getPeerCertificate();
     const name: unknown = subject?.CN;
     const binding = socket.exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0));
     this.#security = {
@@ -217,16 +252,13 @@ export class RealSocket implements Socket {
   }
 
   #listen(raw: net.Socket, events: SocketEvents): void {
-    this.#listenToData(raw, events);
+    this.#listenToData(raw);
     this.#listenToEnd(raw, events);
   }
 
-  #listenToData(raw: net.Socket, events: SocketEvents): void {
-    if (this.#security === null) this.#descriptor = descriptorOf(raw);
-    const received = (bytes: Buffer): void => {
-      if (!this.#ending) events.data(bytes);
-    };
-    if (!this.#readBuffer.take(raw, received)) raw.on('data', received);
+  #listenToData(raw: net.Socket): void {
+    this.#descriptor = this.#security === null ? descriptorOf(raw) : NO_DESCRIPTOR;
+    if (!this.#readBuffer.take(raw, this.receive)) raw.on('data', this.receive);
     if (this.#isPaused) raw.pause();
     else raw.resume();
   }
@@ -361,8 +393,8 @@ export class RealSocket implements Socket {
   }
 
   #takeAddresses(raw: net.Socket): void {
-    this.#remote = { host: this.#unixPath ?? plain(raw.remoteAddress), port: raw.remotePort ?? 0 };
-    this.#local = { host: this.#unixPath ?? plain(raw.localAddress), port: raw.localPort ?? 0 };
+    this.#remote = addressOf(this.#unixPath, raw.remoteAddress, raw.remotePort);
+    this.#local = addressOf(this.#unixPath, raw.localAddress, raw.localPort);
   }
 
   /** One function for all writes: Node then combines the calls of a turn. */
@@ -382,6 +414,11 @@ function exceeds(pieces: readonly Uint8Array[], limit: number): boolean {
   let total = 0;
   for (const piece of pieces) total += piece.length;
   return total > limit;
+}
+
+/** One end of a connection. Both ends of a Unix socket have its path. */
+export function addressOf(unixPath: string | null, host?: string, port = 0): Address {
+  return { host: unixPath ?? plain(host), port };
 }
 
 /** Shows an IPv4 address that reached an IPv6 socket as IPv4. */

@@ -9,11 +9,12 @@ import { type Expiry, readTls, type TlsMaterial } from './tls-material.ts';
 /** Milliseconds between looks whether a certificate has been renewed. */
 const LOOK_INTERVAL = 5000;
 /** Milliseconds that a client may take to agree on encryption. */
-const HANDSHAKE_PATIENCE = 10_000;
+export const HANDSHAKE_PATIENCE = 10_000;
 
 /** How a handshake ended. */
 export interface HandshakeEvents {
-  secured(socket: tls.TLSSocket): void;
+  /** `certificate` is the client's, or an empty object. */
+  secured(socket: tls.TLSSocket, certificate: Partial<tls.PeerCertificate>): void;
   failed(reason: string): void;
   /** What a client with a refused certificate is told, in another protocol than RESP. */
   refusal?(reason: string): string;
@@ -29,7 +30,7 @@ export class RealTls {
   /** Of all files, when they were last read. */
   #stamp = '';
   #watch: NodeJS.Timeout | null = null;
-  readonly #handshakes: Map<string, HandshakeEvents> = new Map();
+  readonly #handshakes: Map<string | net.Socket, HandshakeEvents> = new Map();
 
   /** Whether encrypted connections can be accepted. */
   get accepts(): boolean {
@@ -78,10 +79,11 @@ export class RealTls {
     });
     server.on('secureConnection', (socket) => {
       socket.allowHalfOpen = true;
-      const refusal = refusalOf(socket, tlsAuthClients);
+      const certificate = socket.getPeerCertificate() ?? {};
+      const refusal = refusalOf(socket, certificate, tlsAuthClients);
       const events = this.#take(socket);
       if (refusal === null) {
-        events?.secured(socket);
+        events?.secured(socket, certificate);
         return;
       }
       events?.failed(refusal);
@@ -130,7 +132,10 @@ export class RealTls {
 }
 
 /** Node.js reports the end of a handshake without saying on which socket it began. */
-function endsOf({ remoteAddress, remotePort, localAddress, localPort }: net.Socket): string {
+function endsOf(socket: net.Socket & { readonly _parent?: net.Socket | null }): string | net.Socket {
+  const { remoteAddress, remotePort, localAddress, localPort } = socket;
+  // Unix sockets have no addresses, so only the undocumented link to the socket below tells them apart.
+  if (remotePort === undefined) return socket._parent ?? socket;
   return `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;
 }
 
@@ -140,11 +145,12 @@ function endsOf({ remoteAddress, remotePort, localAddress, localPort }: net.Sock
  */
 function refusalOf(
   socket: tls.TLSSocket,
+  certificate: Partial<tls.PeerCertificate>,
   tlsAuthClients: TlsSettings['tlsAuthClients'],
 ): string | null {
   if (tlsAuthClients === 'no') return null;
   // Without a certificate, a session that is taken up again counts as authorized.
-  if (socket.getPeerX509Certificate() === undefined) {
+  if (certificate.raw === undefined) {
     return tlsAuthClients === 'optional' ? null : 'a certificate is needed';
   }
   if (socket.authorized) return null;
