@@ -1,4 +1,4 @@
-import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
+import crypto, { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 
 /** Proves knowledge of `key`: HMAC-SHA-256 of `text`, as 64 hexadecimal digits. */
 export function proofOf(key: string, text: string): string {
@@ -14,5 +14,7 @@ export function isSameProof(given: string, right: string): boolean {
 
 /** SHA-256, as 64 hexadecimal digits: the form in which ACL keeps passwords. */
 export function hashOfPassword(password: string): string {
+  // Node.js has this since 20.12. It saves a stream and a native object on every login.
+  if (crypto.hash !== undefined) return crypto.hash('sha256', Buffer.from(password, 'latin1'));
   return createHash('sha256').update(password, 'latin1').digest('hex');
 }

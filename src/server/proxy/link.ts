@@ -30,8 +30,13 @@ export abstract class Link implements Destination {
   abstract readonly isToOwnGroup: boolean;
   protected abstract isOpenFor(queue: ClientQueue): boolean;
   abstract send(command: ProxiedCommand): void;
-  /** Sends a frame about a client at once, if that is possible. */
-  protected abstract notify(type: number, numbers: readonly number[], queue: ClientQueue): void;
+  /** Sends a frame about a client, if that is possible. With `mayWait`, it leaves with the next flush. */
+  protected abstract notify(
+    type: number,
+    numbers: readonly number[],
+    queue: ClientQueue,
+    mayWait: boolean,
+  ): void;
 
   /**
    * A read whose reply is lost cannot be repeated once a later write has run. This node can run it
@@ -46,11 +51,14 @@ export abstract class Link implements Destination {
   }
 
   unblock(queue: ClientQueue, why: UnblockWhy): void {
-    this.notify(FRAME_PROXY_UNBLOCK, [queue.session.id, UNBLOCK_WHYS.indexOf(why)], queue);
+    this.notify(FRAME_PROXY_UNBLOCK, [queue.session.id, UNBLOCK_WHYS.indexOf(why)], queue, false);
   }
 
   forget(queue: ClientQueue): void {
-    this.notify(FRAME_PROXY_CLOSE, [queue.session.id], queue);
+    const { session, blocked } = queue;
+    // The closes of a turn share one write, unless the client could still take an element meanwhile.
+    this.notify(FRAME_PROXY_CLOSE, [session.id], queue, blocked === null);
+    session.host.dirty(session);
   }
 
   /** Returns the commands, other than blocking ones, that have been unanswered for `timeout` milliseconds. */

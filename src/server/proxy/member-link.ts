@@ -120,8 +120,15 @@ export class MemberLink extends Link {
     this.unanswered.set(command.sequence, command);
   }
 
-  protected notify(type: number, numbers: readonly number[], { connection }: ClientQueue): void {
-    if (connection?.link.sendFrame(type, numbers) === true) connection.link.flush();
+  protected notify(
+    type: number,
+    numbers: readonly number[],
+    { connection }: ClientQueue,
+    mayWait: boolean,
+  ): void {
+    if (connection?.link.sendFrame(type, numbers) !== true) return;
+    // Only the current connection is flushed at the end of a turn.
+    if (!mayWait || connection !== this.connections.current) connection.link.flush();
   }
 
   #reply({ header, body }: Frame): void {

@@ -325,6 +325,8 @@ export class Connection implements Transport, SocketEvents {
       this.#held = null;
       session.closeAfterReply();
     } else if (!this.#waits) this.#process();
+    // This turn may still accept connections, which need its place within `maxclients`.
+    if (session.closing && session.pending + session.replies.out.length === 0) this.flush(session);
   }
 
   #complain(problem: string): void {

@@ -49,7 +49,7 @@ const NEWEST_TESTED_NODE = 26;
 const METHODS = ['useUserBuffer', 'readStart', 'readStop', 'shutdown', 'close'] as const;
 const TCP_METHODS = ['setNoDelay', 'setKeepAlive', 'getpeername', 'getsockname'] as const;
 
-/** Makes a listening server pass new connections to `accepted` and not to its `connection` event, if possible. */
+/** If possible, makes a listening server pass new connections to `accepted` instead of emitting them. */
 export function acceptHandles(
   server: net.Server,
   accepted: (handle: Handle, binding: StreamBinding) => void,

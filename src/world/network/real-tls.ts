@@ -132,7 +132,9 @@ export class RealTls {
 }
 
 /** Node.js reports the end of a handshake without saying on which socket it began. */
-function endsOf(socket: net.Socket & { readonly _parent?: net.Socket | null }): string | net.Socket {
+function endsOf(
+  socket: net.Socket & { readonly _parent?: net.Socket | null },
+): string | net.Socket {
   const { remoteAddress, remotePort, localAddress, localPort } = socket;
   // Unix sockets have no addresses, so only the undocumented link to the socket below tells them apart.
   if (remotePort === undefined) return socket._parent ?? socket;

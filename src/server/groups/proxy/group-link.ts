@@ -120,8 +120,14 @@ export class GroupLink extends Link {
     return this.isReady;
   }
 
-  protected notify(type: number, numbers: readonly number[]): void {
-    this.tell(type, numbers);
+  protected notify(
+    type: number,
+    numbers: readonly number[],
+    _queue: ClientQueue,
+    mayWait: boolean,
+  ): void {
+    if (!mayWait) this.tell(type, numbers);
+    else if (this.isReady) this.#writer.head(type, numbers, 0);
   }
 
   send(command: ProxiedCommand): void {
