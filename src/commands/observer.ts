@@ -1,3 +1,5 @@
+import type { DelayCause } from '../base/delay-causes.ts';
+
 /** A command in the slow log, or in that of large requests or replies. */
 export interface LoggedCommand {
   readonly id: number;
@@ -30,6 +32,17 @@ export interface DelaysOfKind {
   readonly longest: number;
 }
 
+/** The long turns of the event loop that had one cause. Times are in milliseconds. */
+export interface LongTurnsOfCause {
+  readonly count: number;
+  readonly total: number;
+  readonly longest: number;
+  /** The slowest command of the longest one; may be empty. */
+  readonly command: string;
+  /** Since the Unix epoch. */
+  readonly lastAt: number;
+}
+
 /** How many calls took at most so many microseconds. */
 export type UpTo = readonly [microseconds: number, calls: number];
 
@@ -50,6 +63,7 @@ export interface LocalObserver {
     /** Forgets these kinds; none: all. Returns how many there were. */
     clear(kinds: readonly string[]): number;
   };
+  readonly longTurns: { readonly sinceReset: Map<DelayCause, LongTurnsOfCause> };
   /** Adds to the duration of the running command: it makes its client wait that long on purpose. */
   addDuration(microseconds: number): void;
   /** By command, of those that have run. */

@@ -234,9 +234,20 @@ export class EventLoop {
     // Until then the store may hold an entry that the core has already replaced.
     assert(!raft.hasSteps, 'entries are applied only when the store has all steps of the core');
     if (replica.snapshots.isLoading) return;
-    this.#setup.applyLoop.run(raft.commit);
+    if (replica.applied < raft.commit) this.#applySlice();
     replica.readIndexes.applied(replica.applied);
     this.#setup.waits.applied(replica.applied, (index) => raft.termAt(index));
+  }
+
+  /** Keys expire while entries are applied, so the more numerous of the two get the blame for the time. */
+  #applySlice(): void {
+    const { world, applyLoop } = this.#setup;
+    const { raft, keyspace, applied } = this.#replica;
+    const { expired } = keyspace;
+    const mark = world.meter?.begin();
+    applyLoop.run(raft.commit);
+    const isExpiry = keyspace.expired - expired > this.#replica.applied - applied;
+    world.meter?.end(isExpiry ? 'expiry' : 'apply', mark);
   }
 
   #observe(): void {

@@ -20,6 +20,8 @@ export class Housekeeper {
 
   #tick(hasStarted: boolean): void {
     const { clients, settings, statistics, world, node, events } = this.#server;
+    if (this.#timer === null) statistics.observer.longTurns.watch(this.#server, INTERVAL);
+    world.meter?.requestEnd();
     this.#timer = world.timers.after(INTERVAL, () => this.#tick(hasStarted));
     world.process.beat();
     statistics.sample();

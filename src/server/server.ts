@@ -254,6 +254,7 @@ export class Server
 
   accepted(connection: Connection): void {
     this.statistics.connections++;
+    this.world.meter?.addConnection('accepted');
     this.clients.add(connection);
     if (!this.isReading) connection.pauseReading();
   }
@@ -382,6 +383,7 @@ export class Server
   }
 
   turnEnded(progress: TurnProgress): void {
+    const mark = this.world.meter?.begin();
     const { replica } = this.node;
     if (replica !== null) {
       if (progress === 'any') this.events.turnEnded.emit(replica);
@@ -389,6 +391,7 @@ export class Server
       this.timings?.turnEnded(replica.raft);
     }
     this.#output.flush();
+    this.world.meter?.end('clients', mark);
   }
 
   leadershipChanged(): void {

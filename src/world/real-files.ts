@@ -1,18 +1,13 @@
 import * as fs from 'node:fs';
 import { NodeFile, nodeFiles } from '../../raftlog/nodejs-files.ts';
+import type { TurnMeter } from './long-turns/turn-meter.ts';
 import { needsSync } from './service/temporary-data.ts';
 import type { File, Files } from './world.ts';
 
 /** The files of this machine. Failing calls throw Node's own error, which has a `code`. */
 export const realFiles: Files = {
   ...nodeFiles,
-  open(path: string, options: Parameters<Files['open']>[1]): File {
-    const access = options.readOnly === true ? fs.constants.O_RDONLY : fs.constants.O_RDWR;
-    const flags = access | (options.create ? fs.constants.O_CREAT : 0);
-    const descriptor = fs.openSync(path, flags, 0o644);
-    if (options.like !== undefined) copyAccess(options.like, descriptor);
-    return new RealFile(descriptor, path);
-  },
+  open: (path, options) => openFile(path, options, null),
   syncDirectory(path: string): void {
     if (needsSync(path)) nodeFiles.syncDirectory(path);
   },
@@ -21,6 +16,23 @@ export const realFiles: Files = {
     else setImmediate(done, null);
   },
 };
+
+/** The same files, which report how long they hold up this thread. */
+export function meteredFiles(meter: TurnMeter): Files {
+  return { ...realFiles, open: (path, options) => openFile(path, options, meter) };
+}
+
+function openFile(
+  path: string,
+  options: Parameters<Files['open']>[1],
+  meter: TurnMeter | null,
+): File {
+  const access = options.readOnly === true ? fs.constants.O_RDONLY : fs.constants.O_RDWR;
+  const flags = access | (options.create ? fs.constants.O_CREAT : 0);
+  const descriptor = fs.openSync(path, flags, 0o644);
+  if (options.like !== undefined) copyAccess(options.like, descriptor);
+  return new RealFile(descriptor, path, meter);
+}
 
 /** An error if this writable folder is on a file system that cannot sync directories; otherwise null. */
 export function unsyncableFolder(folder: string): Error | null {
@@ -50,14 +62,24 @@ function copyAccess(from: string, to: number): void {
 
 class RealFile extends NodeFile implements File {
   readonly #path: string;
+  readonly #meter: TurnMeter | null;
 
-  constructor(descriptor: number, path: string) {
+  constructor(descriptor: number, path: string, meter: TurnMeter | null) {
     super(descriptor);
     this.#path = path;
+    this.#meter = meter;
+  }
+
+  override write(pieces: readonly Uint8Array[], position: number): void {
+    const mark = this.#meter?.begin();
+    super.write(pieces, position);
+    this.#meter?.end('disk', mark);
   }
 
   override sync(): void {
+    const mark = this.#meter?.begin();
     if (needsSync(this.#path)) super.sync();
+    this.#meter?.end('disk', mark);
   }
 
   override syncCallback(done: (error: Error | null) => void): void {

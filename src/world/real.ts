@@ -4,13 +4,15 @@ import { BackgroundBudget } from './background/budget.ts';
 import { DiskSpace } from './disk-space.ts';
 import { Garbage } from './garbage.ts';
 import { LogOutput } from './log-output.ts';
+import { RealThreadProbe } from './long-turns/thread-probe.ts';
+import { TurnMeter } from './long-turns/turn-meter.ts';
 import { sharedScripts } from './lua-scripts.ts';
 import { availableMemory, CurrentLimits, heapLimit } from './memory-limits.ts';
 import { useNativeCrc } from './native-crc.ts';
 import { RealNetwork } from './network/real-network.ts';
 import { RealClock, RealTimers } from './real-clock.ts';
 import { RealDirectory } from './real-directory.ts';
-import { realFiles } from './real-files.ts';
+import { meteredFiles } from './real-files.ts';
 import { RealSnapshotStores } from './real-snapshot-store.ts';
 import type { MemoryUse, ProcessFacts, Random, World } from './world.ts';
 
@@ -29,13 +31,16 @@ export function openRealWorld(options: RealWorldOptions = {}): World {
   const facts = new RealProcess(options);
   const clock = new RealClock();
   const timers = new RealTimers();
+  const meter = new TurnMeter(new RealThreadProbe(), (callback) => timers.turnEnd(callback));
+  timers.turnEnds.onEnded = () => meter.turnEnded();
   return {
     clock,
     random: new RealRandom(),
     timers,
     background: new BackgroundBudget(clock, timers),
     network: new RealNetwork((line) => facts.log(line), timers),
-    files: realFiles,
+    meter,
+    files: meteredFiles(meter),
     snapshots: new RealSnapshotStores(),
     directory: new RealDirectory(),
     process: facts,

@@ -5,6 +5,7 @@ import type { Scripts } from '../lua/scripts.ts';
 import type { BackgroundBudget } from './background/budget.ts';
 import type { Directory } from './directory.ts';
 import type { Http } from './http/http.ts';
+import type { TurnMeter } from './long-turns/turn-meter.ts';
 import type { SnapshotStores } from './snapshot-store.ts';
 
 /**
@@ -18,6 +19,8 @@ export interface World {
   readonly timers: Timers;
   /** Divides the time of this thread among work that no command does itself. */
   readonly background: BackgroundBudget;
+  /** Finds the causes of long turns. Only a real thread has one. */
+  readonly meter?: TurnMeter;
   readonly network: Network;
   readonly files: Files;
   /** Where snapshots of the dataset are kept. */

@@ -197,6 +197,7 @@ class FakeNode extends FakeFacilities implements LocalNode {
       replies: { commands: [], clear: () => {} },
     },
     slowLog: { commands: [], clear: () => {} },
+    longTurns: { sinceReset: new Map() },
     delays: { threshold: 0, byKind: new Map(), clear: () => 0 },
     addDuration: () => {},
     times: () => new Map(),

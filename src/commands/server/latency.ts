@@ -2,7 +2,7 @@ import { ErrorReply, MapReply, type Reply, VerbatimReply } from '../../resp/repl
 import { readStrings } from '../args.ts';
 import type { ContainerCommand, LocalCommand } from '../command.ts';
 import { helpCommand } from '../help.ts';
-import { delayAdvice, delayGraph } from './latency-report.ts';
+import { delayAdvice, delayGraph, longTurnReport } from './latency-report.ts';
 
 const FROM_ALL: readonly string[] = [
   'nondeterministic_output',
@@ -67,7 +67,8 @@ const SUBCOMMANDS: readonly LocalCommand[] = [
     syntax: '',
     run({ node }) {
       const { byKind, threshold } = node.observer.delays;
-      return new VerbatimReply('txt', delayAdvice(byKind, threshold));
+      const turns = longTurnReport(node.observer.longTurns.sinceReset, node.wallClock());
+      return new VerbatimReply('txt', `${turns}\n\n${delayAdvice(byKind, threshold)}`);
     },
   }),
   subcommand({
@@ -113,7 +114,13 @@ const SUBCOMMANDS: readonly LocalCommand[] = [
     summary: 'Clears the given latency events, or all, and returns their number.',
     syntax: '[event [event ...]]',
     tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
-    run: ({ node }, args) => node.observer.delays.clear(readStrings(args, 2)),
+    run({ node }, args) {
+      const names = readStrings(args, 2);
+      const causes = node.observer.longTurns.sinceReset;
+      for (const cause of causes.keys())
+        if (names.length === 0 || names.includes(cause)) causes.delete(cause);
+      return node.observer.delays.clear(names);
+    },
   }),
 ];
 

@@ -1,4 +1,5 @@
 import { addressText } from '../../base/address.ts';
+import { DELAY_CAUSES } from '../../base/delay-causes.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import type { CrossGroupStatus, NodeStatus, ShardingStatus } from '../../status/types.ts';
 import type { MetricFamily } from '../../world/http/http.ts';
@@ -25,6 +26,7 @@ export function metricFamilies(
     removedGroups(server),
     ...node(status),
     waitingClients(server),
+    ...longTurns(server),
     ...consensus(status),
     ...storage(status),
     ...repairs(status),
@@ -42,6 +44,20 @@ const seconds = (milliseconds: number | null): number | null =>
 function waitingClients({ waiting }: HttpHost): MetricFamily {
   const counts = waiting.reasons.map((reason) => [{ reason }, waiting.count(reason)] as const);
   return gauge('balsa_waiting_clients', 'Clients whose next command waits, by its reason.', counts);
+}
+
+function longTurns({ statistics }: HttpHost): MetricFamily[] {
+  const { sinceStart } = statistics.observer.longTurns;
+  const byCause = (field: 'count' | 'total', unit: number) =>
+    DELAY_CAUSES.map((cause) => [{ cause }, (sinceStart.get(cause)?.[field] ?? 0) / unit] as const);
+  return [
+    counter(
+      'balsa_long_turns_total',
+      'Long turns of the event loop, and slow syncs.',
+      byCause('count', 1),
+    ),
+    counter('balsa_long_turn_seconds_total', 'Time that those took.', byCause('total', 1000)),
+  ];
 }
 
 function node({ server, raft, memory, clients, proxy, notReady }: NodeStatus): MetricFamily[] {

@@ -106,7 +106,10 @@ export class NodeFiles {
       path: this.path,
       fsync: this.#settings.raftLogFsync && !this.isInMemory,
       microseconds: () => this.#world.clock.microseconds(),
-      synced: (microseconds) => this.#events.timings?.synced(microseconds),
+      synced: (microseconds) => {
+        this.#events.timings?.synced(microseconds);
+        this.#world.meter?.synced(microseconds / 1000);
+      },
       ...(!this.isInMemory && segmentOptions(this.#settings)),
     };
   }

@@ -153,7 +153,17 @@ export class PeerDoor {
     connection.session.replies.out.raw(Buffer.from('+OK\r\n', 'latin1'));
     connection.flush(connection.session);
     this.#server.forgetClient(connection);
-    connection.upgrade(this.#inboundLink(call, connection));
+    const link = this.#inboundLink(call, connection);
+    const { meter } = this.#server.world;
+    connection.upgrade({
+      data: (chunk) => {
+        const mark = meter?.begin();
+        link.data(chunk);
+        meter?.end('replication', mark);
+      },
+      drained: () => link.drained(),
+      closed: () => link.closed(),
+    });
     return DEFERRED;
   }
 

@@ -22,6 +22,7 @@ import { CommandTime } from './command-time.ts';
 import { Delays } from './delays.ts';
 import { type Caller, Execution } from './execution.ts';
 import { LargeCommands } from './large-commands.ts';
+import { LongTurns, reportCommand } from './long-turns.ts';
 import { Monitors, monitoredWords } from './monitors.ts';
 import { ScriptLog } from './script-log.ts';
 import { excerptOf, shortened, transactionOf, withoutSecrets } from './words.ts';
@@ -62,6 +63,7 @@ export class Observer implements Stopwatch, LocalObserver {
   readonly slowLog: CommandLog;
   readonly large: LargeCommands;
   readonly delays: Delays;
+  readonly longTurns: LongTurns = new LongTurns();
   readonly monitors: Monitors;
   readonly execution: Execution = new Execution();
   /** Values that UNLINK or an asynchronous flush has left to the garbage collector. */
@@ -193,10 +195,14 @@ export class Observer implements Stopwatch, LocalObserver {
   /** Whether the command was slow, by this node's threshold or by that of its client's node. */
   #measure(command: Runnable, startedAt: number, scriptArgs: Args | null): boolean {
     const { pending, steps } = this.execution;
-    const took = this.#world.clock.microseconds() - startedAt + this.#addedMicroseconds;
+    const ran = this.#world.clock.microseconds() - startedAt;
+    const took = ran + this.#addedMicroseconds;
     this.#addedMicroseconds = 0;
     this.#of(command).measured(took, this.#isDistributed);
-    if (scriptArgs === null && steps <= 0) pending?.session.share.ran(took);
+    if (scriptArgs === null && steps <= 0) {
+      pending?.session.share.ran(took);
+      if (ran >= SHORTEST_SLOW) reportCommand(this.#world, command.name, ran / 1000);
+    }
     if (took >= this.#delayedFrom) {
       const kind = command.flags.includes('fast') ? 'fast-command' : 'command';
       this.delays.note(kind, took / 1000, this.#world.clock.wall());

@@ -206,6 +206,7 @@ export class Connection implements Transport, SocketEvents {
 
   #process(): void {
     const { session } = this;
+    const mark = this.#host.world.meter?.begin();
     // It may have logged in since, if the directory was asked.
     this.#followLogin();
     while (!session.closing && !this.#waits && this.#upgraded === null && !this.#closed) {
@@ -231,6 +232,7 @@ export class Connection implements Transport, SocketEvents {
       this.#followLogin();
     }
     if (!this.#closed) this.#keep();
+    this.#host.world.meter?.end('clients', mark);
   }
 
   /** Translates once, on arrival: what is held, queued, proxied or logged has canonical names. */
@@ -260,6 +262,7 @@ export class Connection implements Transport, SocketEvents {
   secured(): void {
     const { session } = this;
     session.isSecure = true;
+    this.#host.world.meter?.addConnection('secured');
     const name = this.socket.security?.name ?? '';
     if (name !== '') this.#host.identify(session, name);
     this.#followLogin();

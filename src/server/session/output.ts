@@ -39,7 +39,9 @@ export class Output {
 
   readonly #turnEnded = (): void => {
     this.#scheduled = false;
+    const mark = this.#world.meter?.begin();
     this.flush();
+    this.#world.meter?.end('clients', mark);
   };
 
   flush(): void {

@@ -23,6 +23,8 @@ export class TurnEnds {
   #deadline = Number.NEGATIVE_INFINITY;
   /** When the last turn reached a bound; null if it found no more connections before that. */
   #stoppedAt: number | null = null;
+  /** Follows the callbacks of each turn. */
+  onEnded: (() => void) | null = null;
 
   constructor(clock: Pick<Clock, 'monotonic'>) {
     this.#clock = clock;
@@ -47,6 +49,7 @@ export class TurnEnds {
     const callbacks = this.#callbacks;
     this.#callbacks = [];
     for (let i = 0; i < callbacks.length; i++) callbacks[i]?.();
+    this.onEnded?.();
   };
 
   #takePoll(): boolean {

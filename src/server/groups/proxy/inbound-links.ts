@@ -92,7 +92,9 @@ export class InboundLinks {
     connection.upgrade({
       data: (chunk) => {
         inbound.heardAt = this.#host.now();
+        const mark = this.#host.world.meter?.begin();
         link.data(chunk);
+        this.#host.world.meter?.end('replication', mark);
       },
       drained: () => link.drained(),
       closed: () => link.closed(),
