@@ -12,6 +12,7 @@ const BATCH_BYTES: number = 64 * 1024;
 const OUTPUT: Buffer = Buffer.alloc(16 * BATCH_BYTES);
 const RECONNECT_MS = 5;
 const UNANSWERED = -1;
+const SKIPPED = -2;
 /** The errors with which a node says that it does not lead, or no longer does. */
 const NOT_LEADING = /^(MOVED|CLUSTERDOWN|NOTLEADER|LOADING|TIMEOUT|ERR leader transfer)\b/;
 
@@ -117,6 +118,7 @@ export class SteadyLoad {
         const time = times[(first + i) % MAX_RECORDED] as number;
         return time === UNANSWERED ? this.#tickedAt - this.#dueAt(first + i) : time;
       })
+      .filter((time) => time !== SKIPPED)
       .sort();
   }
 
@@ -141,7 +143,10 @@ export class SteadyLoad {
     const step = this.#clients.length;
     if (this.isPaused || this.#due - client.nextToAnswer > this.#maxBacklog) {
       if (client.nextToAnswer < client.nextToSend) return;
-      for (; client.nextToSend < this.#due; client.nextToSend += step) this.skipped++;
+      for (; client.nextToSend < this.#due; client.nextToSend += step) {
+        this.#latency[client.nextToSend % MAX_RECORDED] = SKIPPED;
+        this.skipped++;
+      }
       client.nextToAnswer = client.nextToSend;
     }
     const end = Math.min(this.#due, client.nextToAnswer + MAX_IN_FLIGHT * step);
