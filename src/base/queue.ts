@@ -39,7 +39,10 @@ export class Queue<T extends object> {
 
   /** A copy of all items, oldest first. */
   toArray(): T[] {
-    return Array.from({ length: this.#length }, (_, i) => this.at(i));
+    const end = this.#head + this.#length;
+    const items = this.#ring.slice(this.#head, end) as T[];
+    if (items.length === this.#length) return items;
+    return items.concat(this.#ring.slice(0, end - this.#ring.length) as T[]);
   }
 
   /** The item at position `i`, which is below {@link length}. */

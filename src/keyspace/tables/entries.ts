@@ -51,13 +51,15 @@ export class Entries<V> {
     this.#chunk(id).setValue(id & CHUNK_MASK, value);
   }
 
-  /** One of the words named below. */
+  /** One of the words named below. A command reads dozens, so this makes no call of its own. */
   word(id: number, word: number): number {
-    return this.#chunk(id).words[(id & CHUNK_MASK) * this.#stride + word] as number;
+    const { words } = this.#chunks[id >>> CHUNK_BITS] as Chunk<V>;
+    return words[(id & CHUNK_MASK) * this.#stride + word] as number;
   }
 
   setWord(id: number, word: number, value: number): void {
-    this.#chunk(id).words[(id & CHUNK_MASK) * this.#stride + word] = value;
+    const { words } = this.#chunks[id >>> CHUNK_BITS] as Chunk<V>;
+    words[(id & CHUNK_MASK) * this.#stride + word] = value;
   }
 
   version(id: number): LogIndex {

@@ -103,7 +103,7 @@ export class Laggards {
 
   /** Whether writers are ahead of the rate that lets a node join. */
   get holdsWrites(): boolean {
-    return this.#setup.store.bytes > this.#maxLogBytes;
+    return this.#maxLogBytes < Infinity && this.#setup.store.bytes > this.#maxLogBytes;
   }
 
   /** For each member that is not `skipped` and catches up by the log, the entry after which it needs it. */

@@ -75,6 +75,7 @@ export class LogSpace {
 
   /** The verdict's refusals do not apply during a transfer of leadership: writes wait for the successor. */
   get refusal(): ErrorReply | null {
+    if (this.#verdict.refusal === null && this.status === this.own.disk) return null;
     const { raft } = this.#setup;
     return raft.role === 'leader' && raft.transferTarget === NO_NODE ? this.verdict.refusal : null;
   }
