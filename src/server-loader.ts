@@ -10,17 +10,14 @@ import { workerData } from 'node:worker_threads';
 import { gunzipSync } from 'node:zlib';
 import type { LoaderHooks } from './threads.ts';
 import { CodeCache, userCacheFolders } from './world/service/code-cache.ts';
-import {
-  BUSY_FLAGS,
-  CALM_FLAGS,
-  setCompilerFlags,
-  USUAL_FLAGS,
-} from './world/service/compiler-flags.ts';
-import { resetHeapFlags } from './world/service/heap-flags.ts';
+import { SERVER_FLAGS, setCompilerFlags, USUAL_FLAGS } from './world/service/compiler-flags.ts';
+import { resetHeapFlags, setParallelScavenges } from './world/service/heap-flags.ts';
 import type { ServiceStart } from './world/service/service.ts';
 
 /** In ms after the server is ready. V8 compiles a function when it first runs, and by then most have. */
 const SAVE_DELAY = 2000;
+/** A server that works for a smaller share of that time counts as idle. */
+const IDLE_UTILIZATION = 0.1;
 /** About the size of the server's bundle, so that it is decompressed in one piece. */
 const SOURCE_BYTES: number = 4 * 1024 * 1024;
 
@@ -33,7 +30,7 @@ type Program = (
 
 if (!(workerData as ServiceStart).isOwned) resetHeapFlags();
 // Flags belong to the process, which may have had an earlier server thread.
-setCompilerFlags(USUAL_FLAGS);
+useFlags('usual');
 const url = new URL('./server-script.js', import.meta.url);
 const filename = fileURLToPath(url);
 const source = readSource();
@@ -44,7 +41,11 @@ const cache = new CodeCache({
   hasOptions: process.execArgv.length > 0 || Boolean(process.env['NODE_OPTIONS']),
 });
 const script = compile();
-let flags = CALM_FLAGS;
+
+function useFlags(which: 'usual' | 'server'): void {
+  setCompilerFlags(which === 'usual' ? USUAL_FLAGS : SERVER_FLAGS);
+  setParallelScavenges(which === 'usual');
+}
 
 /** In the package the file is empty, and a compressed one stands beside it (tools/shrink.js). */
 function readSource(): string {
@@ -62,26 +63,32 @@ function compile(): Script {
 function saveSoon(warmUp: () => void): void {
   const save = (): void => {
     process.off('exit', save);
-    setCompilerFlags(USUAL_FLAGS);
+    useFlags('usual');
     cache.write(() => {
       warmUp();
       return script.createCachedData();
     });
-    setCompilerFlags(flags);
+    useFlags('server');
   };
   process.once('exit', save);
-  setTimeout(save, SAVE_DELAY).unref();
+  whenIdle(save);
+}
+
+/** Saving stops the server for a fifth of a second. One that is never idle saves when it exits. */
+function whenIdle(callback: () => void): void {
+  const before = performance.eventLoopUtilization();
+  const check = (): void => {
+    if (performance.eventLoopUtilization(before).utilization < IDLE_UTILIZATION) callback();
+    else whenIdle(callback);
+  };
+  setTimeout(check, SAVE_DELAY).unref();
 }
 
 const program = script.runInThisContext() as Program;
 // A rejection ends the thread with an error.
 void program(createRequire(url), (id) => import(id), url.href).then(({ hooks }) => {
-  hooks.loadChanged = (isBusy): void => {
-    flags = isBusy ? BUSY_FLAGS : CALM_FLAGS;
-    setCompilerFlags(flags);
-  };
   hooks.ready = (): void => {
-    setCompilerFlags(flags);
+    useFlags('server');
     if (script.cachedDataRejected !== false) saveSoon(hooks.warmUp);
   };
 });

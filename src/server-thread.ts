@@ -19,10 +19,10 @@ import { hasTemporaryData } from './config/owned.ts';
 import { redisDataPath, redisDataWarning } from './config/redis/data-files.ts';
 import { fromByteString, toByteString } from './config/words.ts';
 import type { LifeOrders } from './replica/proof-of-life.ts';
-import { watchLoad } from './server/observe/load.ts';
 import { reportToOwner } from './server/owner/owned-node.ts';
 import { warmUpScripts } from './server/scripts/warm-up.ts';
 import { Server } from './server/server.ts';
+import { WarmUp } from './server/warm-up.ts';
 import type {
   ConfigChanges,
   FromServer,
@@ -51,7 +51,6 @@ import type { Timers, World } from './world/world.ts';
 
 export const hooks: LoaderHooks = {
   ready: () => {},
-  loadChanged: () => {},
   warmUp: () => void warmUpScripts(sharedScripts),
 };
 
@@ -180,7 +179,11 @@ function followOwner(server: Server): void {
 
 function callHooks(server: Server): void {
   server.events.ready.add(() => hooks.ready());
-  watchLoad(server, (isBusy) => hooks.loadChanged(isBusy));
+  server.events.ready.add(() => {
+    const { table, statistics, world, settings } = server;
+    const setup = { table, stopwatch: statistics.observer, now: world.clock.wall() };
+    if (!settings.raftWitness) world.background.request(new WarmUp(setup));
+  });
 }
 
 /** Asks for a new thread. Changed settings go along, because a password may be among them. */

@@ -47,10 +47,9 @@ export interface ServerStart {
   readonly pulse: Int32Array;
 }
 
-/** Between the server's thread and `server-loader.ts`, which sets the first two. */
+/** Between the server's thread and `server-loader.ts`, which sets the first. */
 export interface LoaderHooks {
   ready: () => void;
-  loadChanged: (isBusy: boolean) => void;
   /** Called before V8's code is saved. */
   readonly warmUp: () => void;
 }

@@ -101,6 +101,28 @@ export const DROPPED = [
     'Validator',
     `validators.${name}`,
   ]),
+  ...Object.entries({ BUSY_FLAGS: '', CALM_FLAGS: ', checks: 60, small: 0' }).map(([name, more]) => [
+    'world/service/compiler-flags',
+    name,
+    'CompilerFlags',
+    `{ ...USUAL_FLAGS, inlining: 3000, budget: 20_000${more} }`,
+  ]),
+  [
+    'server/observe/load',
+    'watchLoad',
+    '(source: object, changed: (isBusy: boolean) => void) => void',
+    `(source, changed) => {
+      let last = { at: source.now(), work: 0, isBusy: false };
+      source.events.tick.add(() => {
+        const [at, { member }] = [source.now(), source.node];
+        if (at < last.at + 500) return;
+        const work = source.statistics.commands + (member ? member.applied + member.turns.count : 0);
+        const isBusy = work - last.work >= at - last.at;
+        if (isBusy !== last.isBusy) changed(isBusy);
+        last = { at, work, isBusy };
+      });
+    }`,
+  ],
   ['slots/commit/ledger', 'MAX_DECISIONS', 'number', 'LIMITS.decisions'],
   ['slots/commit/ledger', 'MAX_LOCKS', 'number', 'LIMITS.locks'],
 ];

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import type { TestBase } from 'tap';
-import { CALM_FLAGS, setCompilerFlags } from '../../src/world/service/compiler-flags.ts';
+import { setCompilerFlags, USUAL_FLAGS } from '../../src/world/service/compiler-flags.ts';
 import { recordCoverage } from './coverage/lines.ts';
 import { importUntrackedTap, runningTest } from './runner/untracked-tap.ts';
 import './strict-same.ts';
@@ -20,7 +20,10 @@ const saveCoverage = recordCoverage();
 // Unit tests each run other code, so V8 would spend a third of the time on optimizing. Simulations all
 // run the same server.
 setCompilerFlags({
-  ...CALM_FLAGS,
+  ...USUAL_FLAGS,
+  budget: 20_000,
+  checks: 60,
+  small: 0,
   ...(isRewritten ? { inlining: 460, checks: 12 } : { inlining: 200 }),
 });
 

@@ -12,6 +12,7 @@ const TASK_CAUSES: Readonly<Record<TaskName, DelayCause>> = {
   eviction: 'eviction',
   indexing: 'indexing',
   'slot-move': 'slot-move',
+  'warm-up': 'other',
 };
 
 /** Background tasks do a part of their work in these commands, which every node applies. */

@@ -7,7 +7,8 @@ export type TaskName =
   | 'expiry'
   | 'eviction'
   | 'indexing'
-  | 'slot-move';
+  | 'slot-move'
+  | 'warm-up';
 
 /** The part of a turn's budget that a task may use, and the milliseconds that it then pauses. */
 const PACES = {

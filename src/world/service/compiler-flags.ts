@@ -1,35 +1,42 @@
 import { setFlagsFromString } from 'node:v8';
 
-/** Sizes are in bytes of bytecode. */
+/** Sizes are in bytes of bytecode. All but the first and the last concern only Node.js 20. */
 interface CompilerFlags {
   /** How much V8 inlines into one optimized function. */
   readonly inlining: number;
   /** How much a function runs between two checks of whether to optimize it. */
   readonly budget: number;
-  /** How many such checks it takes at least. They add up while the flags change. */
+  /** How many such checks it takes at least. */
   readonly checks: number;
   /** A function of this size needs only one. */
   readonly small: number;
+  /** A function needs one more check for each so many of its bytes. */
+  readonly bytesPerCheck?: number;
+  /** From Node.js 24 on, a function that Maglev has compiled is optimized fully after so many calls. */
+  readonly calls?: number;
 }
 
 /** V8's defaults. Cached code is made with them. */
 export const USUAL_FLAGS: CompilerFlags = { inlining: 920, budget: 67_584, checks: 3, small: 81 };
 /**
- * A command passes dozens of small checks, whose calls would cost more than their work. And what runs once
- * for each batch would stay slow for the first half million writes.
+ * Node.js 20 would optimize hundreds of tiny functions before the large ones that inline them. With these
+ * flags, whatever runs most comes first. Maglev's code is fast enough to let its slow successor wait.
  */
-export const BUSY_FLAGS: CompilerFlags = { ...USUAL_FLAGS, inlining: 3000, budget: 20_000 };
-/**
- * With few commands, optimizing costs more than it saves. The loops of one long command still pass
- * these checks within milliseconds.
- */
-export const CALM_FLAGS: CompilerFlags = { ...BUSY_FLAGS, checks: 60, small: 0 };
+export const SERVER_FLAGS: CompilerFlags = {
+  ...USUAL_FLAGS,
+  small: 0,
+  bytesPerCheck: 5000,
+  calls: 15_000,
+};
 
-export function setCompilerFlags({ inlining, budget, checks, small }: CompilerFlags): void {
+export function setCompilerFlags(flags: CompilerFlags): void {
+  const { inlining, budget, checks, small, bytesPerCheck = 150, calls = 3000 } = flags;
+  const version = Number.parseInt(process.versions.node, 10);
   setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${inlining}`);
-  // Later versions count calls instead, and lack these flags.
-  if (!process.version.startsWith('v20.')) return;
+  if (version >= 24) setFlagsFromString(`--invocation-count-for-turbofan=${calls}`);
+  if (version !== 20) return;
   setFlagsFromString(`--interrupt-budget=${budget}`);
   setFlagsFromString(`--ticks-before-optimization=${checks}`);
   setFlagsFromString(`--max-bytecode-size-for-early-opt=${small}`);
+  setFlagsFromString(`--bytecode-size-allowance-per-tick=${bytesPerCheck}`);
 }

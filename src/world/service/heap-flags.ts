@@ -17,3 +17,8 @@ export function setHeapFlags(memory: number): void {
 export function resetHeapFlags(): void {
   set(0, 0);
 }
+
+/** A parallel collection of young objects waits for threads that may not get a CPU. V8's default is on. */
+export function setParallelScavenges(on: boolean): void {
+  setFlagsFromString(on ? '--parallel-scavenge' : '--no-parallel-scavenge');
+}

@@ -2,7 +2,7 @@
 
 import { readFileSync, writeSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { CALM_FLAGS, setCompilerFlags } from '../../../src/world/service/compiler-flags.ts';
+import { setCompilerFlags, USUAL_FLAGS } from '../../../src/world/service/compiler-flags.ts';
 import type { Scenario } from './feature.ts';
 import { patchSources } from './planted/loader.ts';
 import { Report } from './report.ts';
@@ -26,7 +26,7 @@ const { values } = parseArgs({
 });
 
 // Each seed runs other code, so V8 would spend a third of the time on optimizing.
-setCompilerFlags({ ...CALM_FLAGS, inlining: 200 });
+setCompilerFlags({ ...USUAL_FLAGS, budget: 20_000, checks: 60, small: 0, inlining: 200 });
 // Sources must be patched before the server is loaded.
 if (values.planted !== undefined) patchSources(values.planted);
 const { FAULTS, featureNamed } = await import('./features.ts');

@@ -24,9 +24,9 @@ const SCENARIO = { ...WIDE, steps: WIDE.steps.slice(0, 8) };
 
 const PROGRAM = `
   import { Logger } from '${compiledUrl('src/base/logger.ts')}';
-  import { CALM_FLAGS, setCompilerFlags } from '${compiledUrl('src/world/service/compiler-flags.ts')}';
+  import { USUAL_FLAGS, setCompilerFlags } from '${compiledUrl('src/world/service/compiler-flags.ts')}';
   import { play } from '${compiledUrl('test/sim/swarm/play.ts')}';
-  setCompilerFlags({ ...CALM_FLAGS, inlining: 200 });
+  setCompilerFlags({ ...USUAL_FLAGS, budget: 20_000, checks: 60, small: 0, inlining: 200 });
   const scenario = JSON.parse(process.argv[1]);
   const { problem, hash } = await play(scenario);
   console.log(JSON.stringify({ source: String(Logger), verdict: { problem, hash } }));`;

@@ -1,5 +1,5 @@
 /** `make swarm-cover`: adds cheap scenarios to those of CI until they cover everything. */
-import { CALM_FLAGS, setCompilerFlags } from '../../../../src/world/service/compiler-flags.ts';
+import { setCompilerFlags, USUAL_FLAGS } from '../../../../src/world/service/compiler-flags.ts';
 import type { Scenario } from '../feature.ts';
 import { play } from '../play.ts';
 import { scenarioText } from '../scenario.ts';
@@ -115,5 +115,5 @@ async function cover(): Promise<void> {
 }
 
 // Each seed runs other code, so V8 would spend a third of the time on optimizing.
-setCompilerFlags({ ...CALM_FLAGS, inlining: 200 });
+setCompilerFlags({ ...USUAL_FLAGS, budget: 20_000, checks: 60, small: 0, inlining: 200 });
 await cover();
