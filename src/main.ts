@@ -9,6 +9,7 @@ import { availableMemory, heapMegabytes, SEMI_SPACE_MEGABYTES } from './world/me
 import { addressSpaceProblem } from './world/service/address-space.ts';
 import { isDaemon, isOwned, reportToParent, startDaemon } from './world/service/daemon.ts';
 import { setHeapFlags } from './world/service/heap-flags.ts';
+import { lowerHelperPriority } from './world/service/helper-threads.ts';
 import {
   isMissingFile,
   levelProblem,
@@ -154,6 +155,7 @@ class MainThread {
         this.#pidFile = message.pidFile;
         return;
       case 'ready':
+        lowerHelperPriority();
         this.#service?.ready();
         return;
       case 'heard':
