@@ -164,9 +164,9 @@ export class Applier {
   }
 
   /** Applies up to `commit`, or less once `expired` says that the turn has been long enough. */
-  apply(commit: LogIndex, expired: () => boolean): void {
+  apply(commit: LogIndex, expired: (isEarly?: boolean) => boolean): void {
     this.#isWatched = this.#journal.look();
-    const isOver = (): boolean => !this.#wasShort && expired();
+    const isOver = (): boolean => !this.#wasShort && expired(true);
     while (this.applied < commit) {
       const until = Math.min(commit, this.applied + SLICE_ENTRIES);
       if (!this.#store.visit(this.applied + 1, until, this.#visit, isOver)) return;

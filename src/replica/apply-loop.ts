@@ -13,6 +13,8 @@ const SLICE_MICROSECONDS = 1000;
  * Otherwise long turns would admit more entries than they apply.
  */
 const MAX_SLICE_MICROSECONDS = 8000;
+/** A slice of few entries may take this much longer. With cold code, a turn costs as much as ten of them. */
+const GRACE_MICROSECONDS = 4000;
 /** The cost of an entry is averaged over about so many, from slices of at least so many. */
 const AVERAGED_ENTRIES = 256;
 const MIN_SAMPLE = 16;
@@ -86,7 +88,8 @@ export class ApplyLoop {
     }
   }
 
-  readonly #sliceIsOver = (): boolean => this.#world.clock.microseconds() > this.#sliceEnd;
+  readonly #sliceIsOver = (isEarly = false): boolean =>
+    this.#world.clock.microseconds() > this.#sliceEnd + (isEarly ? GRACE_MICROSECONDS : 0);
 
   #sample(entries: number, microseconds: number): void {
     this.totalMicroseconds += microseconds;
