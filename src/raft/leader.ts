@@ -138,6 +138,7 @@ export function advanceCommit(raft: RaftState): void {
   if (quorum <= raft.commit || raft.log.term(quorum) !== raft.term) return;
   const before = raft.commit;
   raft.commit = quorum;
+  raft.committedAt = raft.now;
   assert(raft.commit <= raft.log.last, 'what is committed is in the log');
   raft.gathering.committed(raft.now, before, quorum, raft.log.last);
   onConfigurationCommitted(raft, before);

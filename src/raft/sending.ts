@@ -96,7 +96,9 @@ function waitsForMore(raft: RaftState, progress: Progress, bytes: number): boole
   if (progress.awaitsCommits(raft.now)) return false;
   if (progress.isSpared && progress.next <= progress.expedited) return false;
   const isBulk = raft.released - progress.previous >= BULK_ENTRIES;
-  const spareDelay = isBulk ? BULK_SPARE_DELAY : SPARE_DELAY;
+  // While the others commit without it, nobody misses its answer.
+  const unneeded = Math.max(0, raft.committedAt - progress.sentAt);
+  const spareDelay = isBulk ? BULK_SPARE_DELAY : Math.min(BULK_SPARE_DELAY, unneeded + SPARE_DELAY);
   const until = after(progress.sentAt, progress.isSpared ? spareDelay : PIPELINE_DELAY);
   if (raft.now >= until) return false;
   raft.wakeAt(until);

@@ -12,7 +12,7 @@ import type { RaftState } from './state.ts';
 
 /** Milliseconds by which a spared node may get an append or a heartbeat later than others. */
 export const SPARE_DELAY = 4;
-/** The same once this many entries wait. Under such a load, 4 ms hardly hold two batches. */
+/** The same while commits go on without it, or once this many entries wait: 4 ms would hold few batches. */
 export const BULK_SPARE_DELAY = 16;
 export const BULK_ENTRIES = 32;
 

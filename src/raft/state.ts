@@ -120,6 +120,11 @@ export class RaftState {
   snapshots: NodeId[] = [];
   /** The state up to `commit` is not loaded yet, so this node must not lead. */
   isLoading = false;
+  /** This node has much to apply (SPEC, V13), and has last told its leader so at that time. */
+  isReplaying = false;
+  replayToldAt: number = Number.NEGATIVE_INFINITY;
+  /** Leader: when the commit index last rose. */
+  committedAt: number = Number.NEGATIVE_INFINITY;
   transferFailed = false;
   /** First own entry that is in no persist step yet; beyond the end of the log if there is none. */
   #ownFirst: LogIndex;

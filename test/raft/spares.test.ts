@@ -191,3 +191,18 @@ t.test('a node that answers heartbeats, but stores nothing, is not counted on', 
   t.equal(node.progressOf(3)?.isSpared, false);
   t.end();
 });
+
+t.test('a spared node waits longer only while the others commit without it', async (t) => {
+  const node = chosen({ raft: { maxAppendBytes: 100_000 } });
+  const write = () => {
+    const index = node.raft.propose();
+    const sent = appendsTo(node);
+    node.persist().acknowledged(2, 2, index).wait(2);
+    return sent.includes(3);
+  };
+  const sent = Array.from({ length: BULK_SPARE_DELAY / 2 + 1 }, write);
+  t.same(sent, [true, ...Array(BULK_SPARE_DELAY / 2 - 1).fill(false), true]);
+  node.raft.propose();
+  t.same(appendsTo(node), [2]);
+  t.same(appendsTo(node.wait(SPARE_DELAY - 2)), [3], 'node 2 has not answered');
+});
