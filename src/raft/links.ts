@@ -11,6 +11,7 @@ const LEADER_LOST_FRACTION = 0.25;
 export function linkIsUp(raft: RaftState, id: NodeId): void {
   raft.unreachable.delete(id);
   raft.commitRequest = null;
+  raft.replayToldAt = Number.NEGATIVE_INFINITY;
   repeatPreVote(raft, id);
   const progress = raft.progress.get(id);
   if (progress === undefined) return;
@@ -44,7 +45,7 @@ function leaderIsUnreachable(raft: RaftState): void {
   if (raft.isWitness) return;
   const { electionTimeout, isHasty } = raft.options;
   const wait = (electionTimeout * LEADER_LOST_FRACTION) / (isHasty === true ? 4 : 1);
-  const soon = after(raft.now, wait / 2 + raft.random.float() * wait);
+  const soon = after(raft.now, ((raft.isReplaying ? 2 : 0.5) + raft.random.float()) * wait);
   if (soon < raft.electionDeadline) raft.electionDeadline = soon;
 }
 

@@ -115,6 +115,12 @@ export interface CommitNotice extends Envelope {
   readonly commit: LogIndex;
 }
 
+/** Whether the sender has much to apply before it could serve clients. */
+export interface ReplayNotice extends Envelope {
+  readonly kind: 'replay-notice';
+  readonly isReplaying: boolean;
+}
+
 export type Message =
   | VoteRequest
   | VoteResponse
@@ -124,4 +130,5 @@ export type Message =
   | HeartbeatResponse
   | TimeoutNow
   | CommitRequest
-  | CommitNotice;
+  | CommitNotice
+  | ReplayNotice;

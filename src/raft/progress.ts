@@ -53,6 +53,8 @@ export class Progress {
   isSpared = false;
   /** Until then the node's clients wait for commits (SPEC, R15). */
   awaitsCommitsUntil: MonotonicMs;
+  /** Until then the node counts as replaying its log (SPEC, V13). */
+  replaysUntil: number = Number.NEGATIVE_INFINITY;
   /** A client waits until the node has the entries up to here, so they are not held back. */
   expedited: LogIndex = NO_INDEX;
   /** The read barrier whose answer is being timed, and when it was sent; 0: none is. */
@@ -78,6 +80,10 @@ export class Progress {
     this.sentAt = now;
     this.timedReadAt = now;
     this.awaitsCommitsUntil = now;
+  }
+
+  isReplaying(now: MonotonicMs): boolean {
+    return now < this.replaysUntil;
   }
 
   awaitsCommits(now: MonotonicMs): boolean {

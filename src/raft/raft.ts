@@ -47,7 +47,14 @@ import {
 import { expedite } from './spares.ts';
 import { RaftState, type Role } from './state.ts';
 import { endTurn, nextDeadline, stoodStill, tick } from './timers.ts';
-import { bestSuccessor, resign, startTransfer, type TransferRefusal } from './transfer.ts';
+import {
+  onReplayNotice,
+  preferredSuccessor,
+  resign,
+  setReplaying,
+  startTransfer,
+  type TransferRefusal,
+} from './transfer.ts';
 
 /**
  * One node of a Raft group: pure, synchronous, driven by calls and read by {@link takeEffects}.
@@ -338,9 +345,19 @@ export class Raft {
     resign(this.#raft, cause);
   }
 
-  /** The connected voter with the longest log, this node and witnesses excluded; 0: none. */
+  /** The best target for a transfer; 0: none. */
   get bestSuccessor(): NodeId {
-    return bestSuccessor(this.#raft);
+    return preferredSuccessor(this.#raft);
+  }
+
+  /** Says, in every turn, whether this node replays (SPEC, V13). Returns whether there is new output. */
+  setReplaying(on: boolean): boolean {
+    return setReplaying(this.#raft, on);
+  }
+
+  /** Whether this node leads, and follower `id` says that it replays. */
+  isReplaying(id: NodeId): boolean {
+    return this.role === 'leader' && this.#raft.progress.get(id)?.isReplaying(this.now) === true;
   }
 
   /** Test hook: changes whether another node votes, in this node's view only. */
@@ -460,6 +477,9 @@ function dispatch(raft: RaftState, message: Message): void {
       break;
     case 'commit-request':
       onCommitRequest(raft, message);
+      break;
+    case 'replay-notice':
+      onReplayNotice(raft, message);
       break;
     case 'commit-notice':
       onCommitNotice(raft, message);

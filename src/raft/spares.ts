@@ -64,6 +64,7 @@ function rank(raft: RaftState, progress: Progress): number {
   const unanswered = window.age(raft.now);
   const time = unanswered > raft.options.heartbeatInterval ? unanswered : answerTime;
   // The node that could take over should have the newest entries, unless waiting for it costs more.
-  const handicap = raft.configurations.isWitness(id) ? SPARE_DELAY : 0;
+  const handicap =
+    raft.configurations.isWitness(id) || progress.isReplaying(raft.now) ? SPARE_DELAY : 0;
   return (isSpared ? 2 * time + CLEARLY_QUICKER : time) + handicap;
 }

@@ -204,7 +204,10 @@ export class RaftState {
   resetElectionTimer(): void {
     const timeout = this.options.electionTimeout;
     const least = this.isWitness ? (1 + WITNESS_PATIENCE) * timeout : timeout;
-    this.electionDeadline = after(this.now, least + this.random.below(timeout));
+    const wait = least + this.random.below(timeout);
+    // Still within the usual range, so that a group in which all nodes replay is not much slower.
+    const isLast = this.isReplaying && !this.isWitness;
+    this.electionDeadline = after(this.now, isLast ? 2 * timeout - (wait - least) / 8 : wait);
   }
 
   /** Elects nobody for this many ms. */

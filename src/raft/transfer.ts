@@ -1,9 +1,13 @@
-import { after, type LogIndex, NO_NODE, type NodeId } from '../base/ids.ts';
+import { after, NO_NODE, type NodeId } from '../base/ids.ts';
 import { dataVoterIds, isVoter } from './configuration.ts';
+import type { ReplayNotice } from './message.ts';
 import { becomeFollower } from './roles.ts';
 import { replicateToAll } from './sending.ts';
 import { spareNobody } from './spares.ts';
 import type { RaftState } from './state.ts';
+
+/** A transfer sends this many entries sooner than a node ends its replay. */
+const REPLAY_HANDICAP = 10_000;
 
 /** Tells the transfer target to campaign, once it has the whole log and all of that is committed. */
 export function maybeSendTimeoutNow(raft: RaftState): void {
@@ -46,7 +50,10 @@ export function handOverIfWitness(raft: RaftState): void {
     return progress?.connected === true && progress.match === raft.log.last;
   });
   // At random, because the same one might decline every time: it may be loading its state.
-  const target = ready.length === 0 ? undefined : ready[raft.random.below(ready.length)];
+  const idle = ready.filter((id) => raft.progress.get(id)?.isReplaying(raft.now) === false);
+  const hasJustFailed = raft.now < raft.transferDeadline + raft.options.electionTimeout;
+  const choice = idle.length === 0 || hasJustFailed ? ready : idle;
+  const target = choice.length === 0 ? undefined : choice[raft.random.below(choice.length)];
   if (target !== undefined) startTransfer(raft, target);
 }
 
@@ -61,16 +68,48 @@ export function resign(raft: RaftState, cause: string): void {
   becomeFollower(raft, raft.term, NO_NODE, cause);
 }
 
-/** The connected voter with state and the longest log, to take over from a leader; 0: none. */
-export function bestSuccessor(raft: RaftState): NodeId {
+/**
+ * The connected voter with state and the longest log, to take over from a leader; 0: none. The log of one
+ * that replays counts as shorter by `handicap`, which by default only breaks a tie.
+ */
+export function bestSuccessor(raft: RaftState, handicap = 0.5): NodeId {
   let best: NodeId = NO_NODE;
-  let match: LogIndex | -1 = -1;
+  let longest = Number.NEGATIVE_INFINITY;
   for (const id of dataVoterIds(raft.configuration)) {
     const progress = raft.progress.get(id);
-    if (progress?.connected && progress.match > match) {
-      best = id;
-      match = progress.match;
-    }
+    if (progress?.connected !== true) continue;
+    const length = progress.match - (progress.isReplaying(raft.now) ? handicap : 0);
+    if (length <= longest) continue;
+    best = id;
+    longest = length;
   }
   return best;
+}
+
+/** The same for a transfer, which first gives its target the whole log if that answers. */
+export function preferredSuccessor(raft: RaftState): NodeId {
+  const preferred = bestSuccessor(raft, REPLAY_HANDICAP);
+  const progress = raft.progress.get(preferred);
+  if (progress === undefined) return NO_NODE;
+  const silence = Math.max(raft.now - progress.lastContact, progress.window.age(raft.now));
+  const answers = progress.state === 'replicate' && silence < 2 * raft.options.heartbeatInterval;
+  return answers ? preferred : bestSuccessor(raft);
+}
+
+/** Follower: tells the leader when a replay begins and ends, and repeats that while it lasts (SPEC, V13). */
+export function setReplaying(raft: RaftState, isReplaying: boolean): boolean {
+  const isDue = isReplaying && raft.now >= raft.replayToldAt + raft.options.heartbeatInterval;
+  if (isReplaying === raft.isReplaying && !isDue) return false;
+  raft.isReplaying = isReplaying;
+  const { self, leader, term } = raft;
+  if (raft.role !== 'follower' || leader === NO_NODE) return false;
+  raft.replayToldAt = raft.now;
+  raft.send({ kind: 'replay-notice', from: self, to: leader, term, isReplaying });
+  return true;
+}
+
+export function onReplayNotice(raft: RaftState, { from, term, isReplaying }: ReplayNotice): void {
+  const progress = raft.progress.get(from);
+  if (progress === undefined || term !== raft.term) return;
+  progress.replaysUntil = raft.now + (isReplaying ? raft.options.electionTimeout : 0);
 }

@@ -110,3 +110,36 @@ t.test('timeout-now of an older term is ignored', (t) => {
   t.equal(node.role, 'follower');
   t.end();
 });
+
+const replays = (from, isReplaying) => ({
+  kind: 'replay-notice',
+  from,
+  to: 1,
+  term: 2,
+  isReplaying,
+});
+
+t.test('a node that replays is the successor only if no other answers', async (t) => {
+  const node = new Solo().lead().settle(2, 3);
+  const index = node.raft.propose();
+  node.persist().acknowledged(2, 2, index);
+  t.equal(node.raft.bestSuccessor, 2);
+  t.equal(node.step(replays(2, true)).raft.bestSuccessor, 3, 'although its log is shorter');
+  t.equal(node.step(replays(2, false)).raft.bestSuccessor, 2);
+  node.wait(TIMEOUT).acknowledged(2, 2, index).step(replays(2, true));
+  t.equal(node.raft.bestSuccessor, 2, 'node 3 is silent');
+  t.notOk(node.wait(TIMEOUT).raft.isReplaying(2), 'a notice that is not repeated expires');
+});
+
+t.test('a follower tells its leader of a replay, and campaigns after the others', async (t) => {
+  const [ready, node] = [new Solo().beaten(2, 2), new Solo().beaten(2, 2)];
+  const told = (on) => {
+    node.raft.setReplaying(on);
+    return node.sent('replay-notice').map(({ isReplaying }) => isReplaying);
+  };
+  t.same([false, true, true, false, true].map(told), [[], [true], [], [false], [true]]);
+  const wait = node.beaten(2, 2).raft.deadline - node.now;
+  t.ok(wait > 1.8 * TIMEOUT && wait <= 2 * TIMEOUT);
+  for (const { raft } of [ready, node]) raft.peerUnreachable(2);
+  t.ok(node.raft.deadline > ready.raft.deadline + TIMEOUT / 8);
+});

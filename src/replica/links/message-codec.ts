@@ -17,8 +17,9 @@ const TIMEOUT_NOW = 6;
 /** Only for builds with feature level 4. */
 const COMMIT_REQUEST = 7;
 const COMMIT_NOTICE = 8;
+const REPLAY_NOTICE = 9;
 /** How many numbers each kind has. */
-const LENGTHS: readonly number[] = [9, 6, 10, 10, 8, 8, 4, 4, 5];
+const LENGTHS: readonly number[] = [9, 6, 10, 10, 8, 8, 4, 4, 5, 5];
 
 /** `chain`: that of the record before an append's entries. */
 export function numbersOf(message: Message, chain: number): number[] {
@@ -61,6 +62,8 @@ export function numbersOf(message: Message, chain: number): number[] {
       return [TIMEOUT_NOW, from, to, term];
     case 'commit-request':
       return [COMMIT_REQUEST, from, to, term];
+    case 'replay-notice':
+      return [REPLAY_NOTICE, from, to, term, +message.isReplaying];
     case 'commit-notice':
       return [COMMIT_NOTICE, from, to, term, message.commit];
     default:
@@ -141,6 +144,8 @@ function otherMessage(
   if (head[0] === COMMIT_REQUEST) return { kind: 'commit-request', ...envelope };
   if (head[0] === COMMIT_NOTICE)
     return { kind: 'commit-notice', ...envelope, commit: index(head, 4) };
+  if (head[0] === REPLAY_NOTICE)
+    return { kind: 'replay-notice', ...envelope, isReplaying: head[4] === 1 };
   const preVote = head[4] === 1;
   if (head[0] === VOTE_RESPONSE) {
     return { kind: 'vote-response', ...envelope, preVote, granted: head[5] === 1 };

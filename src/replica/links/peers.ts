@@ -21,6 +21,12 @@ import { RemovalNotices } from './removal-notices.ts';
 
 const NO_HEADER = Buffer.alloc(0);
 const NO_ENTRIES: readonly Uint8Array[] = [];
+/** Older builds close the link on these messages. */
+const FOURTH_LEVEL_KINDS: readonly Message['kind'][] = [
+  'commit-request',
+  'commit-notice',
+  'replay-notice',
+];
 
 export interface PeersSetup {
   readonly world: World;
@@ -113,8 +119,7 @@ export class Peers {
   send(message: Message): void {
     const link = this.#links.get(message.to);
     if (link === undefined || !link.connected) return;
-    const isNewKind = message.kind === 'commit-request' || message.kind === 'commit-notice';
-    if (isNewKind && link.level < FOURTH_LEVEL) return;
+    if (link.level < FOURTH_LEVEL && FOURTH_LEVEL_KINDS.includes(message.kind)) return;
     if (message.kind !== 'append') {
       link.sendMessage(message, 0, NO_ENTRIES);
       if (message.kind === 'heartbeat')

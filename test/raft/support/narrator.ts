@@ -166,6 +166,8 @@ function partsOf(message: Message): readonly [name: string, text: string] {
       ];
     case 'commit-request':
       return ['commit request', `term ${term}`];
+    case 'replay-notice':
+      return ['replay notice', `term ${term}, ${message.isReplaying ? 'replaying' : 'done'}`];
     case 'commit-notice':
       return ['commit notice', `term ${term}, commit ${message.commit}`];
     case 'timeout-now':

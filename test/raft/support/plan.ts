@@ -68,6 +68,7 @@ export function makePlan(seed: number, random: Prng): Plan {
       seed,
       voters,
       awaitsCommits: seed % 5 < 2,
+      replays: seed % 7 < 2,
       raft: {
         electionTimeout,
         heartbeatInterval: Math.floor(electionTimeout / (3 + random.below(3))),

@@ -105,6 +105,7 @@ export class Shell {
     this.checker.afterInputs(node);
     this.#lead(node, raft);
     if (this.options.awaitsCommits === true) raft.awaitCommits();
+    if (this.options.replays === true) raft.setReplaying((node.id + Math.floor(now / 700)) % 3 > 0);
     this.perform(node, raft);
     this.checker.afterTurn(node);
     node.overdue = raft.deadline <= now ? node.overdue + 1 : 0;

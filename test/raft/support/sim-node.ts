@@ -63,6 +63,8 @@ export interface SnapshotOptions {
 export interface ClusterOptions {
   /** All followers have clients that wait for commits. */
   readonly awaitsCommits?: boolean;
+  /** Two thirds of the nodes say that they replay, in turn. */
+  readonly replays?: boolean;
   readonly seed: number;
   /** Nodes 1 to `voters` begin as voters, with one configuration entry that they all have. */
   readonly voters: number;
