@@ -21,6 +21,8 @@ export interface Limits {
   readonly unmeasuredReplyBytes: number;
   /** With this many bytes on their way to a node, heartbeats also take its priority link. */
   readonly backlogBytes: number;
+  /** A follower that has just started applies so many entries in a row before it paces them. */
+  readonly unpacedEntries: number;
   /** The time of a turn that clients with long pipelines share. Their further commands wait for the next. */
   readonly turnMicroseconds: number;
   /** Unanswered commands of a client whose writes are not applied yet, however cheap they are. */
@@ -44,6 +46,7 @@ export const LIMITS: Limits = {
   proxiedBytes: 32 * MEGABYTE,
   unmeasuredReplyBytes: MEGABYTE,
   backlogBytes: 128 * 1024,
+  unpacedEntries: 128,
   turnMicroseconds: 2000,
   unappliedCommands: 65_536,
   backgroundMicroseconds: 2000,

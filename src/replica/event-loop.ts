@@ -1,11 +1,13 @@
 import { assert } from '../base/assert.ts';
-import type { LogIndex, MonotonicMs } from '../base/ids.ts';
+import { type LogIndex, type MonotonicMs, NO_NODE } from '../base/ids.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { findMember } from '../raft/configuration.ts';
 import type { Raft } from '../raft/raft.ts';
 import type { World } from '../world/world.ts';
 import { type Appender, TIME_ENTRY_INTERVAL } from './appender.ts';
 import type { ApplyLoop } from './apply-loop.ts';
+import { ReplayDetector } from './applying/replay.ts';
+import type { SlowStart } from './applying/slow-start.ts';
 import type { ClockTalk } from './clock-talk.ts';
 import type { CommitCallbacks } from './commit-callbacks.ts';
 import type { DivergenceDetector } from './divergence/detector.ts';
@@ -55,6 +57,7 @@ interface DrivenReplica {
   readonly repair: Repair;
   readonly storage: StorageRepair;
   readonly skips: SkipAgreement;
+  readonly slowStart: SlowStart;
   readonly isLeader: boolean;
   readonly servesReads: boolean;
   readonly applied: LogIndex;
@@ -90,6 +93,9 @@ export class EventLoop {
   /** What was applied and confirmed at the end of the last turn. */
   #applied = 0;
   #readConfirmed = 0;
+  readonly #replay: ReplayDetector = new ReplayDetector();
+  /** This node has once applied all that a leader had committed. */
+  #hasCaughtUp = false;
 
   constructor(setup: EventLoopSetup) {
     this.#setup = setup;
@@ -233,21 +239,37 @@ export class EventLoop {
     const { raft } = replica;
     // Until then the store may hold an entry that the core has already replaced.
     assert(!raft.hasSteps, 'entries are applied only when the store has all steps of the core');
-    if (replica.snapshots.isLoading) return;
-    if (replica.applied < raft.commit) this.#applySlice();
+    const { isLoading } = replica.snapshots;
+    const due = isLoading || replica.slowStart.isOver ? raft.commit : this.#pacedCommit();
+    if (!isLoading && replica.applied < due) this.#applySlice(due);
+    if (raft.setReplaying(isLoading || this.#replay.isReplaying(replica.applied, due, raft.now)))
+      replica.turns.requestForCore();
+    if (isLoading) return;
     replica.readIndexes.applied(replica.applied);
     this.#setup.waits.applied(replica.applied, (index) => raft.termAt(index));
   }
 
   /** Keys expire while entries are applied, so the more numerous of the two get the blame for the time. */
-  #applySlice(): void {
+  #applySlice(due: LogIndex): void {
     const { world, applyLoop } = this.#setup;
-    const { raft, keyspace, applied } = this.#replica;
+    const { keyspace, applied } = this.#replica;
     const { expired } = keyspace;
     const mark = world.meter?.begin();
-    applyLoop.run(raft.commit);
+    applyLoop.run(due);
     const isExpiry = keyspace.expired - expired > this.#replica.applied - applied;
     world.meter?.end(isExpiry ? 'expiry' : 'apply', mark);
+  }
+
+  /** A replay is not paced, nor a log that needs a snapshot soon, nor a node that may have to lead. */
+  #pacedCommit(): LogIndex {
+    const { raft, applied, slowStart, snapshots } = this.#replica;
+    const { commit } = raft;
+    const follows = raft.role === 'follower' && raft.leader !== NO_NODE;
+    this.#hasCaughtUp ||= follows && applied === raft.last && raft.termAt(applied) === raft.term;
+    const { bound } = snapshots;
+    const mayDelay =
+      follows && this.#hasCaughtUp && this.#setup.witness === null && 4 * bound.bytes < bound.limit;
+    return slowStart.limit(applied, commit, raft.now, mayDelay);
   }
 
   #observe(): void {

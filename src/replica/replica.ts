@@ -18,6 +18,7 @@ import type { World } from '../world/world.ts';
 import { Appender } from './appender.ts';
 import { Applier } from './applier.ts';
 import { ApplyLoop, type EntryReader } from './apply-loop.ts';
+import { SlowStart } from './applying/slow-start.ts';
 import { BlockedCommands } from './blocked-commands.ts';
 import { Candidacy } from './candidacy.ts';
 import { ClockTalk } from './clock-talk.ts';
@@ -94,6 +95,7 @@ export class Replica {
   readonly #clockTalk: ClockTalk;
   readonly #waits = new CommitCallbacks();
   readonly turns: Turns;
+  readonly slowStart: SlowStart = new SlowStart();
   readonly candidacy: Candidacy;
   readonly #performer: Performer;
   readonly #applyLoop: ApplyLoop;
@@ -366,6 +368,9 @@ export class Replica {
    */
   awaitCommits(): void {
     if (this.raft.awaitCommits()) this.turns.requestForCore();
+    if (this.slowStart.isOver) return;
+    this.slowStart.end();
+    this.turns.requestForCore();
   }
 
   /** A client of this leader waits for all nodes, so spared ones get their entries and barriers now. */

@@ -292,6 +292,11 @@ export class Server
 
   dispatch(session: Session, args: Args): void {
     if (lastWait(session) === undefined) this.statistics.commands++;
+    const { replica } = this.node;
+    if (replica !== null && replica.slowStart.delayedUntil !== NO_INDEX) {
+      const wait = this.catchUp.afterSlowStart(session, replica);
+      if (wait !== null && this.waiting.hold(session, args, wait)) return;
+    }
     this.dispatcher.dispatch(session, args);
     if (session.isMonitor) this.statistics.observer.monitors.dispatched(session);
   }

@@ -25,6 +25,7 @@ const SMALL: Readonly<Partial<Record<keyof Limits, readonly number[]>>> = {
   turnMicroseconds: [1, 4],
   unappliedCommands: [2, 8],
   backgroundMicroseconds: [1, 100],
+  unpacedEntries: [1, 4],
 };
 
 /** Half of the scenarios lower some limits. The room for replies matters only to a client with large ones. */
