@@ -313,10 +313,11 @@ export class GroupAdmin implements ClusterAdmin {
       const leader = replica.member(replica.leader);
       const addresses = leader === undefined ? [] : [leader];
       const words = ['RAFT.TRANSFER_LEADER', String(replica.self)];
+      // The leader may first wait for this node's replay.
       this.#parts.calls.once(
         () => addresses,
         words,
-        { timeout: this.#host.settings.raftElectionTimeout, group: this.#parts.calls.ownGroup },
+        { timeout: 4 * this.#host.settings.raftElectionTimeout, group: this.#parts.calls.ownGroup },
         done,
       );
     }

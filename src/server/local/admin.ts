@@ -16,7 +16,10 @@ import type { PeerDoor } from '../node/peer-door.ts';
 import { redirect } from '../node/redirect.ts';
 import { Explicit } from '../session/internal.ts';
 import type { Session } from '../session/session.ts';
+import { awaitSuccessor } from './successor.ts';
 
+/** A transfer waits for so many election timeouts until its target has replayed its log. */
+const REPLAY_ELECTIONS = 3;
 const NO_SUCCESSOR = new ErrorReply('ERR no other voting node is connected');
 const OTHER_LEADER = new ErrorReply('ERR different node elected leader');
 const NOT_EXECUTED = new ErrorReply('Bad command or failed to execute');
@@ -119,8 +122,25 @@ export class Admin implements RaftAdmin {
       done(this.stateError() ?? NO_CLUSTER);
       return;
     }
-    const target = id === 0 ? replica.raft.bestSuccessor : asNodeId(id);
-    if (id === 0 && replica.isLeader && target === NO_NODE) {
+    const timeout = REPLAY_ELECTIONS * settings.raftElectionTimeout;
+    const request = { world, raft: replica.raft, wanted: asNodeId(id), timeout };
+    awaitSuccessor(request, (target) => {
+      this.#transferTo(replica, target, done);
+      this.#server.touch();
+    });
+  }
+
+  #transferTo(replica: Replica, target: NodeId, done: (reply: Reply) => void): void {
+    const { settings, world } = this.#server;
+    if (replica.raft.isReplaying(target)) {
+      done(
+        new ErrorReply(
+          `ERR transfer timed out: node ${target} is still replaying its log. Try again when it is ready`,
+        ),
+      );
+      return;
+    }
+    if (replica.isLeader && target === NO_NODE) {
       done(NO_SUCCESSOR);
       return;
     }

@@ -1,10 +1,11 @@
-import { NO_NODE } from '../../base/ids.ts';
+import { NO_NODE, type NodeId } from '../../base/ids.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Replicas } from '../replication/feed/replicas.ts';
 import type { Session } from '../session/session.ts';
+import { awaitSuccessor } from './successor.ts';
 
 const NOT_STOPPING = new ErrorReply('ERR No shutdown in progress.');
 export const NOT_STOPPED: ErrorReply = new ErrorReply('ERR Errors trying to SHUTDOWN. Check logs.');
@@ -38,6 +39,7 @@ export class Shutdown {
   #state: 'running' | 'handing-over' | 'stopped' = 'running';
   #deadline: Timer | null = null;
   #drainTimer: Timer | null = null;
+  #successorWait: Timer | null = null;
   /** Earliest time to stop: clients with a command under way must still be redirected. */
   #farewell = 0;
   #waitsEndBy: number | null = null;
@@ -82,7 +84,14 @@ export class Shutdown {
       this.#drain();
       return;
     }
-    const target = replica.raft.bestSuccessor;
+    // The other half is for the transfer and the last replies.
+    const timeout = (settings.shutdownTimeout * 1000) / 2;
+    const request = { world, raft: replica.raft, wanted: NO_NODE, timeout };
+    this.#successorWait = awaitSuccessor(request, (target) => this.#transfer(replica, target));
+  }
+
+  #transfer(replica: Replica, target: NodeId): void {
+    const { logger } = this.#server;
     const refusal = target === NO_NODE ? 'no eligible follower' : replica.transfer(target);
     if (refusal === null) {
       logger.notice(`Transferring leadership to node ${target}`);
@@ -171,6 +180,7 @@ export class Shutdown {
     if (this.#state === 'stopped') return;
     this.#state = 'stopped';
     this.#deadline?.cancel();
+    this.#successorWait?.cancel();
     this.#drainTimer?.cancel();
     this.#server.close(archive);
   }
@@ -182,6 +192,7 @@ export class Shutdown {
     this.#waitsEndBy = null;
     this.#finalOffset = null;
     this.#deadline?.cancel();
+    this.#successorWait?.cancel();
     this.#drainTimer?.cancel();
     this.#drainTimer = null;
     const askers = this.#askers;
