@@ -199,10 +199,12 @@ export class LogBound {
     return bytes > this.#brisk || this.#setup.reserve.isLow ? 'some' : 'none';
   }
 
-  /** Whether the log is nearly full, and it is the snapshot's age that prevents a cut. */
+  /** Whether the log is nearly full or retains much in vain, and the snapshot's age prevents a cut. */
   get needsSnapshot(): boolean {
     const index = this.#setup.disk.stored?.meta.index ?? 0;
-    return this.urgency === 'all' && this.#isOld(index, this.#setup.applied());
+    const { isNeeded, bytes } = this.#retained;
+    const wantsCut = this.urgency === 'all' || (!isNeeded && bytes > RETAINED * this.limit);
+    return wantsCut && this.#isOld(index, this.#setup.applied());
   }
 
   /** Whether a cut through `base` frees enough to be worth it. */
