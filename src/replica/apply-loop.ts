@@ -12,7 +12,7 @@ const SLICE_MICROSECONDS = 1000;
  * While entries are left over, a slice is twice as long as all else since the last one, up to this.
  * Otherwise long turns would admit more entries than they apply.
  */
-const MAX_SLICE_MICROSECONDS = 8000;
+const MAX_SLICE_MICROSECONDS = 4000;
 /** A slice of few entries may take this much longer. With cold code, a turn costs as much as ten of them. */
 const GRACE_MICROSECONDS = 4000;
 /** The cost of an entry is averaged over about so many, from slices of at least so many. */

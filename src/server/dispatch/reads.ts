@@ -136,7 +136,7 @@ export class Reads {
     }
     pending.barrier = quorum && !isConfirmed ? this.#barrier : 0;
     pending.time = this.#time;
-    pending.index = maxIndex(quorum ? replica.raft.commit : NO_INDEX, pending.session.lastWrite);
+    pending.index = maxIndex(quorum ? lastVisible(replica) : NO_INDEX, pending.session.lastWrite);
     if (pending.session.tracking !== null) {
       // As in Redis, it hears of what its last write has evicted before this reply.
       pending.index = maxIndex(
@@ -459,4 +459,15 @@ export class Reads {
 /** Whether some keys are only found by running the command. */
 function isUnknown(spec: KeySpec): boolean {
   return 'unknown' in spec;
+}
+
+/**
+ * The last entry whose effect a client may have seen. Another member may have applied all that is
+ * committed, and so may one that has just been removed. A lone server has shown only what it has applied.
+ */
+function lastVisible({ raft, applied, keyspace }: Replica): LogIndex {
+  if (applied >= raft.commit) return raft.commit;
+  const isLone = raft.configuration.members.length === 1 && keyspace.slots === null;
+  const isSettled = raft.configurationIndex <= applied && raft.termAt(applied) === raft.term;
+  return isLone && isSettled ? applied : raft.commit;
 }

@@ -122,3 +122,19 @@ t.test('writes do not pay for a mass expiry, and do not hold it up', async (t) =
   cluster.pass(60);
   t.same([keyspace.size, deleted.filter((count) => count > 32)], [1, [1000]]);
 });
+
+for (const size of [1, 2]) {
+  t.test(
+    `a read ${size === 1 ? 'passes' : 'awaits'} unapplied writes in a group of ${size}`,
+    async (t) => {
+      const cluster = new DistantCluster(ZONES, [], size);
+      const [writer, reader] = [cluster.connect(A), cluster.connect(A)];
+      cluster.ask(reader, ['CONFIG', 'SET', 'raft.log-delay-apply', '50000']);
+      writer.send(['SET', 'k', 'new'], () => {});
+      cluster.pass(10);
+      t.equal(cluster.ask(reader, ['GET', 'k']), size === 1 ? 'v' : 'new');
+      t.equal(cluster.ask(writer, ['GET', 'k']), 'new');
+      t.equal(cluster.ask(reader, ['GET', 'k']), 'new');
+    },
+  );
+}
