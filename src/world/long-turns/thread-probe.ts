@@ -3,6 +3,7 @@ import { type PerformanceEntry, PerformanceObserver, performance } from 'node:pe
 import type { ThreadProbe, ThreadTimes } from './turn-meter.ts';
 
 const MAX_PAUSES = 256;
+const ZERO = 0x30;
 
 /** Asks Node.js and Linux how the calling thread has spent its time. */
 export class RealThreadProbe implements ThreadProbe {
@@ -33,10 +34,14 @@ export class RealThreadProbe implements ThreadProbe {
     if (this.#schedstat === null) return [];
     try {
       const length = readSync(this.#schedstat, this.#text, 0, this.#text.length, 0);
-      return this.#text
-        .latin1Slice(0, length)
-        .split(' ', 2)
-        .map((nanoseconds) => Number(nanoseconds) / 1e6);
+      const times = [0, 0];
+      // Splitting a string would cost more than the system call. The file has nanoseconds.
+      for (let at = 0, field = 0; at < length && field < 2; at++) {
+        const digit = (this.#text[at] ?? 0) - ZERO;
+        if (digit < 0) field++;
+        else times[field] = 10 * (times[field] ?? 0) + digit / 1e6;
+      }
+      return times;
     } catch {
       return [];
     }

@@ -2,7 +2,7 @@ import { type DelayCause, LONG_TURN_MS } from '../../base/delay-causes.ts';
 import { causeOf } from './cause.ts';
 
 /** The thread's times are read at most this often, so a turn's figures may be off by as many milliseconds. */
-const SAMPLE_MS = 5;
+const SAMPLE_MS = 10;
 
 /** Most of a new connection's cost is in native code. It explains at most this much unreported time. */
 const CONNECTION_MS = { accepted: 0.5, secured: 5 } as const;
