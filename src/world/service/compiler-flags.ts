@@ -1,9 +1,11 @@
 import { setFlagsFromString } from 'node:v8';
 
-/** Sizes are in bytes of bytecode. All but the first and the last concern only Node.js 20. */
+/** Sizes are in bytes of bytecode. Only Node.js 20 has the checks. */
 interface CompilerFlags {
   /** How much V8 inlines into one optimized function. */
   readonly inlining: number;
+  /** A function of this size is inlined even beyond that. */
+  readonly alwaysInlined?: number;
   /** How much a function runs between two checks of whether to optimize it. */
   readonly budget: number;
   /** How many such checks it takes at least. */
@@ -21,9 +23,11 @@ export const USUAL_FLAGS: CompilerFlags = { inlining: 920, budget: 67_584, check
 /**
  * Node.js 20 would optimize hundreds of tiny functions before the large ones that inline them. With these
  * flags, whatever runs most comes first. Maglev's code is fast enough to let its slow successor wait.
+ * Inlining more than the small checks would double the time until the code is fast.
  */
 export const SERVER_FLAGS: CompilerFlags = {
   ...USUAL_FLAGS,
+  alwaysInlined: 70,
   small: 0,
   bytesPerCheck: 5000,
   calls: 15_000,
@@ -33,6 +37,7 @@ export function setCompilerFlags(flags: CompilerFlags): void {
   const { inlining, budget, checks, small, bytesPerCheck = 150, calls = 3000 } = flags;
   const version = Number.parseInt(process.versions.node, 10);
   setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${inlining}`);
+  setFlagsFromString(`--max-inlined-bytecode-size-small=${flags.alwaysInlined ?? 27}`);
   if (version >= 24) setFlagsFromString(`--invocation-count-for-turbofan=${calls}`);
   if (version !== 20) return;
   setFlagsFromString(`--interrupt-budget=${budget}`);
