@@ -75,7 +75,10 @@ export class Performer {
     // The answer that completes the majority is still to come, and brings its own turn.
     if (role === 'leader' && raft.commit === commit && commit < raft.durable) return;
     // A log that does not sync answers from within `perform`; after an older step, more may follow.
-    const isUrgent = role !== 'leader' && !this.#isPersisting && sequence === this.#sequence;
+    const isUrgent =
+      (role !== 'leader' || turns.hasLoneClient) &&
+      !this.#isPersisting &&
+      sequence === this.#sequence;
     if (isUrgent) turns.beginUrgent();
     turns.requestForCore();
     if (isUrgent) turns.endUrgent();

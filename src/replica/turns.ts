@@ -5,6 +5,9 @@ import type { Timer, Timers } from '../world/world.ts';
 const CHORES_INTERVAL = 5;
 const CALM_CHORES_INTERVAL = 25;
 
+/** A client counts as the only one after so many requests in a row, each sent after the last was answered. */
+const LONE_REQUESTS = 32;
+
 /**
  * When a replica ends its turn: after all readable sockets, at a deadline, or right after an event
  * that its leader awaits. Most turns only move commands on; some also do the chores, everything that
@@ -24,6 +27,8 @@ export class Turns {
   /** Invariant: turns do not nest. */
   #isRunning = false;
   #isStopped = false;
+  #lastClient = 0;
+  #requestsInRow = 0;
   /** Turns taken so far. */
   count = 0;
 
@@ -87,9 +92,21 @@ export class Turns {
     return hasNews;
   }
 
+  /** Input has arrived from the client with this id, which has `pending` unanswered commands. */
+  noteInput(client: number, pending: number): void {
+    if (client !== this.#lastClient || pending > 0) this.#requestsInRow = 0;
+    else if (this.#requestsInRow < LONE_REQUESTS) this.#requestsInRow++;
+    this.#lastClient = client;
+  }
+
+  /** Then no other command would join a batch, so all events are urgent. */
+  get hasLoneClient(): boolean {
+    return this.#requestsInRow === LONE_REQUESTS;
+  }
+
   /**
-   * An event begins whose outcome the leader waits for: its message, or an answer of the disk. Not for
-   * the leader itself, which gains more by reading its clients first.
+   * An event begins whose outcome the leader waits for: its message, or an answer of the disk. A leader
+   * with several clients gains more by reading them first.
    */
   beginUrgent(): void {
     this.#isUrgent = !this.#isRunning;

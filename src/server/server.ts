@@ -293,12 +293,16 @@ export class Server
   dispatch(session: Session, args: Args): void {
     if (lastWait(session) === undefined) this.statistics.commands++;
     const { replica } = this.node;
-    if (replica !== null && replica.slowStart.delayedUntil !== NO_INDEX) {
-      const wait = this.catchUp.afterSlowStart(session, replica);
-      if (wait !== null && this.waiting.hold(session, args, wait)) return;
-    }
+    const isDelayed = replica !== null && replica.slowStart.delayedUntil !== NO_INDEX;
+    if (isDelayed && this.catchUp.holdsForSlowStart(session, args, replica)) return;
     this.dispatcher.dispatch(session, args);
     if (session.isMonitor) this.statistics.observer.monitors.dispatched(session);
+  }
+
+  noteInput(session: Session): ReturnType<ConnectionHost['noteInput']> {
+    const turns = this.node.replica?.turns;
+    turns?.noteInput(session.id, session.pending);
+    return turns?.hasLoneClient === true ? turns : null;
   }
 
   get isReading(): boolean {

@@ -2,17 +2,20 @@ import { NO_INDEX } from '../../base/ids.ts';
 import type { LocalCommand } from '../../commands/command.ts';
 import { clientTracking } from '../../commands/connection/client-tracking.ts';
 import type { Replica } from '../../replica/replica.ts';
+import type { Args } from '../../resp/args.ts';
 import type { Shared } from '../node/shared.ts';
 import { type ProxiedCommand, queueOf } from '../proxy/client-queue.ts';
 import type { Session } from '../session/session.ts';
 import { lastWait, type Wait } from '../session/wait.ts';
 import { awaitsEarlier } from './gates.ts';
+import type { WaitingList } from './waiting.ts';
 
 /** Milliseconds after which a node that lags answers all the same. */
 const MAX_WAIT = 250;
 const MAX_SLOW_START_WAIT = 1000;
 
-export interface CatchUpHost extends Pick<Shared, 'node' | 'clients' | 'events' | 'waiting'> {
+export interface CatchUpHost extends Pick<Shared, 'node' | 'clients' | 'events'> {
+  readonly waiting: WaitingList;
   readonly proxy: { readonly leaderApplied: number; readonly member: object };
 }
 
@@ -51,17 +54,22 @@ export class CatchUp {
   }
 
   /** No client may notice that a follower has paced its entries after a start, least of all a login. */
-  afterSlowStart(session: Session, replica: Replica): Wait | null {
+  holdsForSlowStart(session: Session, args: Args, replica: Replica): boolean {
     const { slowStart } = replica;
     const isOver = (): boolean => replica.applied >= slowStart.delayedUntil;
     if (isOver()) {
       slowStart.delayedUntil = NO_INDEX;
-      return null;
+      return false;
     }
-    if (session.transport.kind !== 'socket' || lastWait(session) !== undefined) return null;
+    if (session.transport.kind !== 'socket' || lastWait(session) !== undefined) return false;
     replica.awaitCommits();
     const hasExpired = (waited: number): boolean => waited >= MAX_SLOW_START_WAIT;
-    return { kind: 'wait', reason: 'catch-up', isOver, hasExpired };
+    return this.#host.waiting.hold(session, args, {
+      kind: 'wait',
+      reason: 'catch-up',
+      isOver,
+      hasExpired,
+    });
   }
 
   #blocking(): ProxiedCommand[] {

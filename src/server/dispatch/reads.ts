@@ -70,6 +70,8 @@ export class Reads {
   #time: UnixMs = asUnixMs(0);
   /** Sessions with waiting reads. */
   #waiting: Set<Session> = new Set();
+  /** The one that was added last, which a pipeline would add again for each read. */
+  #lastWaiting: Session | null = null;
   /** Sessions whose reads lost their leader: they have had no effect yet, so they can still be served. */
   #parked: { readonly session: Session; readonly since: number }[] = [];
   #wasStalled = false;
@@ -239,6 +241,8 @@ export class Reads {
   }
 
   wait(session: Session): void {
+    if (session === this.#lastWaiting) return;
+    this.#lastWaiting = session;
     this.#waiting.add(session);
   }
 
@@ -368,6 +372,7 @@ export class Reads {
     if (this.#waiting.size === 0) return;
     const waiting = this.#waiting;
     this.#waiting = new Set();
+    this.#lastWaiting = null;
     for (const session of waiting) {
       // Otherwise replies that its client never read would be kept forever.
       if (session.gone) continue;
@@ -392,6 +397,7 @@ export class Reads {
   park(holdMs: number): void {
     const waiting = this.#waiting;
     this.#waiting = new Set();
+    this.#lastWaiting = null;
     const since = this.#world.clock.monotonic();
     for (const session of waiting) {
       // A barrier from a lost leadership proves nothing.

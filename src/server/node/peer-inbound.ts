@@ -46,7 +46,8 @@ export class PeerInbound {
     this.#owesAnswer = true;
     this.#reader.push(chunk);
     const { member: replica } = this.#setup.node;
-    const turns = replica?.isLeader === false ? replica.turns : undefined;
+    const isUrgent = replica !== null && (!replica.isLeader || replica.turns.hasLoneClient);
+    const turns = isUrgent ? replica.turns : undefined;
     turns?.beginUrgent();
     if (this.#isNew && this.purpose === 'consensus') replica?.connectedFrom(this.from);
     this.#isNew = false;

@@ -217,6 +217,7 @@ export class ProxiedClient implements Transport, RemoteClient {
     session.protocol = head.protocol;
     session.commands++;
     session.share.take();
+    this.#host.node.replica?.turns.noteInput(session.id, session.pending);
     this.#host.statistics.proxiedCommands++;
     if (parseCommand(body, 0, body.length, args) !== body.length) session.reply(MALFORMED);
     // A 0.1 node wraps the scripts of a restricted user. This node checks that user itself.

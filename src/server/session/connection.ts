@@ -1,7 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { MonotonicMs } from '../../base/ids.ts';
 import type { Renames } from '../../commands/policy/renames.ts';
-import type { BufferLimits } from '../../config/settings.ts';
 import { Args } from '../../resp/args.ts';
 import { CommandParser } from '../../resp/command-parser.ts';
 import {
@@ -11,8 +10,9 @@ import {
 } from '../../resp/parser-limits.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import { HandshakeError } from '../../world/network/handshake-error.ts';
-import type { Socket, SocketEvents, Timer, World } from '../../world/world.ts';
+import type { Socket, SocketEvents, Timer } from '../../world/world.ts';
 import { canonicalCommand } from './client-names.ts';
+import type { HostOf } from './connection-host.ts';
 import {
   inputLimit,
   MAX_UNANSWERED_INPUT_BYTES,
@@ -23,40 +23,12 @@ import type { PortHandler } from './port.ts';
 import type { Session, Transport } from './session.ts';
 import { EARLIER_COMMANDS } from './wait.ts';
 
-export interface ConnectionSettings {
-  readonly protoMaxBulkLen: number;
-  readonly clientQueryBufferLimit: number;
-  readonly clientOutputBufferLimit: BufferLimits;
-}
-
-/** What a connection needs of its server. */
-export interface ConnectionHost {
-  readonly settings: ConnectionSettings;
-  readonly world: World;
-  now(): MonotonicMs;
-  newSession(transport: Transport, port: PortHandler): Session;
-  /** A valid certificate with this common name belongs to the client. */
-  identify(session: Session, name: string): void;
-  /** Calls back in the next turn. */
-  later(callback: () => void): void;
-  /** Answers the command, at once or later. */
-  dispatch(session: Session, args: Args): void;
-  /** Ends the session's blocking command: its reply follows. */
-  endBlocked(session: Session): void;
-  closed(connection: Connection): void;
-  readonly clients: {
-    loggedOut(connection: Connection): void;
-    activate(connection: Connection): void;
-  };
-  /** False: no client is read now; {@link Connection.proceed} is called when that ends. */
-  readonly isReading: boolean;
-  readonly statistics: { netInput: number; netOutput: number };
-  readonly facts: { readonly memory: { readonly clientBytes: number } };
-  complain(text: string): void;
-}
+export type ConnectionHost = HostOf<Connection>;
 
 /** Milliseconds for which the commands of a client that has reset its connection may stand still. */
 const MAX_LINGER = 10_000;
+/** After a longer read, more of the same client's input may follow in this turn. */
+const SHORT_READ_BYTES = 4096;
 
 /** Takes over a connection that is no longer a client's. */
 export interface Upgraded {
@@ -196,8 +168,13 @@ export class Connection implements Transport, SocketEvents {
     this.#host.statistics.netInput += chunk.length;
     this.netInput += chunk.length;
     this.#parser.push(chunk);
-    if (!this.#waits) this.#process();
-    else if (this.#parser.error === '') this.#keep();
+    if (!this.#waits) {
+      const ofLoneClient = this.#host.noteInput(this.session);
+      const turns = chunk.length < SHORT_READ_BYTES ? ofLoneClient : null;
+      turns?.beginUrgent();
+      this.#process();
+      turns?.endUrgent();
+    } else if (this.#parser.error === '') this.#keep();
     else {
       this.#complain(this.#parser.error);
       this.close();

@@ -46,7 +46,9 @@ t.test('a client of a paced follower sees all that is committed', async (t) => {
   const { followers, client, pass, backlog } = paced();
   t.ok(backlog() > 100);
   const login = send(client(followers[0]), 'AUTH', 'ann', 'secret');
-  pass(30);
+  pass(10);
+  t.equal(backlog(), 0);
+  pass(200);
   t.match(login.text, /^WRONGPASS/);
 });
 
