@@ -21,6 +21,11 @@ export function requestCommits(raft: RaftState): boolean {
   return true;
 }
 
+/** Follower: whether its last request still holds. */
+export function awaitsCommits({ commitRequest, now }: RaftState): boolean {
+  return commitRequest !== null && now < commitRequest.at + REQUEST_LIFETIME;
+}
+
 export function onCommitRequest(raft: RaftState, { from, term }: CommitRequest): void {
   const progress = raft.progress.get(from);
   if (progress === undefined || term !== raft.term) return;

@@ -9,7 +9,12 @@ import {
   type Term,
 } from '../base/ids.ts';
 import type { Prng } from '../base/prng.ts';
-import { onCommitNotice, onCommitRequest, requestCommits } from './commit-notices.ts';
+import {
+  awaitsCommits,
+  onCommitNotice,
+  onCommitRequest,
+  requestCommits,
+} from './commit-notices.ts';
 import type { Configuration } from './configuration.ts';
 import type { Effects } from './effects.ts';
 import {
@@ -273,6 +278,10 @@ export class Raft {
   /** Clients of this follower wait for commits (SPEC, R15). Returns whether there is new output. */
   awaitCommits(): boolean {
     return requestCommits(this.#raft);
+  }
+
+  get awaitsCommits(): boolean {
+    return awaitsCommits(this.#raft);
   }
 
   /** A client of this leader waits for all nodes, including the spared ones (SPEC, R12). */

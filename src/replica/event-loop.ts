@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.ts';
-import { type LogIndex, type MonotonicMs, NO_NODE } from '../base/ids.ts';
+import type { LogIndex, MonotonicMs } from '../base/ids.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { findMember } from '../raft/configuration.ts';
 import type { Raft } from '../raft/raft.ts';
@@ -7,7 +7,7 @@ import type { World } from '../world/world.ts';
 import { type Appender, TIME_ENTRY_INTERVAL } from './appender.ts';
 import type { ApplyLoop } from './apply-loop.ts';
 import { ReplayDetector } from './applying/replay.ts';
-import type { SlowStart } from './applying/slow-start.ts';
+import type { ApplySchedule } from './applying/schedule.ts';
 import type { ClockTalk } from './clock-talk.ts';
 import type { CommitCallbacks } from './commit-callbacks.ts';
 import type { DivergenceDetector } from './divergence/detector.ts';
@@ -57,7 +57,6 @@ interface DrivenReplica {
   readonly repair: Repair;
   readonly storage: StorageRepair;
   readonly skips: SkipAgreement;
-  readonly slowStart: SlowStart;
   readonly isLeader: boolean;
   readonly servesReads: boolean;
   readonly applied: LogIndex;
@@ -69,6 +68,7 @@ interface EventLoopSetup {
   readonly events: ReplicaEvents;
   readonly performer: Performer;
   readonly applyLoop: ApplyLoop;
+  readonly schedule: ApplySchedule;
   readonly leadership: Leadership;
   readonly clockTalk: ClockTalk;
   readonly waits: CommitCallbacks;
@@ -94,8 +94,6 @@ export class EventLoop {
   #applied = 0;
   #readConfirmed = 0;
   readonly #replay: ReplayDetector = new ReplayDetector();
-  /** This node has once applied all that a leader had committed. */
-  #hasCaughtUp = false;
 
   constructor(setup: EventLoopSetup) {
     this.#setup = setup;
@@ -139,7 +137,7 @@ export class EventLoop {
     performer.perform();
     replica.rollback.storeCommit(now);
     this.#observe();
-    this.#apply();
+    this.#apply(hasChores || hasNews);
     if (hasChores && witness === null) replica.divergence.turn(now, replica.applied);
     if (replica.servesReads && !space.isStuck && replica.levels.raise()) turns.requestChores();
     this.#observe();
@@ -234,13 +232,14 @@ export class EventLoop {
     return false;
   }
 
-  #apply(): void {
+  #apply(isWanted: boolean): void {
     const replica = this.#replica;
     const { raft } = replica;
     // Until then the store may hold an entry that the core has already replaced.
     assert(!raft.hasSteps, 'entries are applied only when the store has all steps of the core');
     const { isLoading } = replica.snapshots;
-    const due = isLoading || replica.slowStart.isOver ? raft.commit : this.#pacedCommit();
+    const due = isLoading ? raft.commit : this.#setup.schedule.due(replica.applied, isWanted);
+    if (due === null) return;
     if (!isLoading && replica.applied < due) this.#applySlice(due);
     if (raft.setReplaying(isLoading || this.#replay.isReplaying(replica.applied, due, raft.now)))
       replica.turns.requestForCore();
@@ -258,18 +257,6 @@ export class EventLoop {
     applyLoop.run(due);
     const isExpiry = keyspace.expired - expired > this.#replica.applied - applied;
     world.meter?.end(isExpiry ? 'expiry' : 'apply', mark);
-  }
-
-  /** A replay is not paced, nor a log that needs a snapshot soon, nor a node that may have to lead. */
-  #pacedCommit(): LogIndex {
-    const { raft, applied, slowStart, snapshots } = this.#replica;
-    const { commit } = raft;
-    const follows = raft.role === 'follower' && raft.leader !== NO_NODE;
-    this.#hasCaughtUp ||= follows && applied === raft.last && raft.termAt(applied) === raft.term;
-    const { bound } = snapshots;
-    const mayDelay =
-      follows && this.#hasCaughtUp && this.#setup.witness === null && 4 * bound.bytes < bound.limit;
-    return slowStart.limit(applied, commit, raft.now, mayDelay);
   }
 
   #observe(): void {

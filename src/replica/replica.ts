@@ -18,6 +18,7 @@ import type { World } from '../world/world.ts';
 import { Appender } from './appender.ts';
 import { Applier } from './applier.ts';
 import { ApplyLoop, type EntryReader } from './apply-loop.ts';
+import { ApplySchedule } from './applying/schedule.ts';
 import { SlowStart } from './applying/slow-start.ts';
 import { BlockedCommands } from './blocked-commands.ts';
 import { Candidacy } from './candidacy.ts';
@@ -238,6 +239,13 @@ export class Replica {
       events: this.#events,
       performer: this.#performer,
       applyLoop: this.#applyLoop,
+      schedule: new ApplySchedule({
+        raft,
+        slowStart: this.slowStart,
+        bound: snapshots.bound,
+        isWitness: this.isWitness,
+        received: this.#reception.stats,
+      }),
       leadership: this.#leadership,
       clockTalk: this.#clockTalk,
       waits: this.#waits,

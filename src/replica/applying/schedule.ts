@@ -1,0 +1,62 @@
+import { type LogIndex, NO_NODE } from '../../base/ids.ts';
+import type { Raft } from '../../raft/raft.ts';
+import type { LogBound } from '../space/log-bound.ts';
+import type { SlowStart } from './slow-start.ts';
+
+/** So many entries share the cost of a turn that applies some. */
+const BATCH_ENTRIES = 32;
+/** No more than these wait for the end of a sync. */
+const MAX_DEFERRED = 256;
+
+interface ScheduleSetup {
+  readonly raft: Raft;
+  readonly slowStart: SlowStart;
+  readonly bound: Pick<LogBound, 'bytes' | 'limit'>;
+  readonly isWitness: boolean;
+  /** Counts the leader's messages. Those without entries are heartbeats. */
+  readonly received: { readonly appends: number; readonly appendsWithEntries: number };
+}
+
+/** Decides which committed entries a turn applies. A leader applies them all, and a follower can often wait. */
+export class ApplySchedule {
+  readonly #setup: ScheduleSetup;
+  /** This node has once applied all that a leader had committed. */
+  #hasCaughtUp = false;
+  /** These are as of the last turn. */
+  #last = 0;
+  #durable = 0;
+  #heartbeats = 0;
+
+  constructor(setup: ScheduleSetup) {
+    this.#setup = setup;
+  }
+
+  /** Returns the last entry to apply now, or null for none. `isWanted`: the server has asked for this turn. */
+  due(applied: LogIndex, isWanted: boolean): LogIndex | null {
+    const { raft, slowStart, bound, isWitness } = this.#setup;
+    const follows = raft.role === 'follower' && raft.leader !== NO_NODE && !isWitness;
+    if (follows && this.#defers(applied) && !isWanted) return null;
+    if (slowStart.isOver) return raft.commit;
+    this.#hasCaughtUp ||= follows && applied === raft.last && raft.termAt(applied) === raft.term;
+    // A replay is not paced, nor a log that needs a snapshot soon.
+    const mayDelay = follows && this.#hasCaughtUp && 4 * bound.bytes < bound.limit;
+    return slowStart.limit(applied, raft.commit, raft.now, mayDelay);
+  }
+
+  /**
+   * While entries stream in, the leader waits for their acknowledgement, so applying comes after that, in
+   * batches. The answer to a heartbeat promises more: a change of users counts as known with it.
+   */
+  #defers(applied: LogIndex): boolean {
+    const { raft, received } = this.#setup;
+    const { last, durable } = raft;
+    const heartbeats = received.appends - received.appendsWithEntries;
+    const isStreaming =
+      heartbeats === this.#heartbeats && (last > this.#last || durable > this.#durable);
+    this.#last = last;
+    this.#durable = durable;
+    this.#heartbeats = heartbeats;
+    if (!isStreaming || raft.awaitsCommits) return false;
+    return raft.commit - applied < (durable < last ? MAX_DEFERRED : BATCH_ENTRIES);
+  }
+}
