@@ -43,6 +43,7 @@ import { allGates, awaitsEarlier, internalGates } from './gates.ts';
 import { Pause } from './pause.ts';
 import { firstKeySlot, lockOf, slotRefusal } from './read-slots.ts';
 import type { Reads } from './reads.ts';
+import { isRepeatable } from './repeats.ts';
 import { Router, type RouterHost } from './router.ts';
 import { needsAllGroups } from './slot-routes.ts';
 import type { Task } from './task.ts';
@@ -112,7 +113,11 @@ export class Dispatcher {
       this.#unresolved(session, command, args);
       return;
     }
-    const refusal = arityError(command, args) ?? allGates(command, session, this.#host.facts, args);
+    const repeats = command === session.repeatable;
+    if (!repeats) session.repeatable = null;
+    const refusal =
+      arityError(command, args) ??
+      (repeats ? null : allGates(command, session, this.#host.facts, args));
     if (refusal !== null) {
       observer.refuse(command, false);
       this.#refused(session, command.refused?.(refusal) ?? notRun(command, refusal));
@@ -122,7 +127,11 @@ export class Dispatcher {
     if (observer.monitors.isOn) observer.monitors.show(session, command, args);
     observer.large.received(session, command, args);
     session.lastCommand = command.name;
-    if (session.transaction !== null && command.immediate !== true) {
+    if (repeats) {
+      const pending = this.#tasks.plainRead(session, command, args);
+      session.replies.enqueue(pending);
+      this.#run(pending, args, true);
+    } else if (session.transaction !== null && command.immediate !== true) {
       this.#queue(session, command, args);
     } else if (command.kind === 'local') {
       this.#local(session, command, args);
@@ -355,6 +364,12 @@ export class Dispatcher {
     session.isServed = true;
     pending.request = request;
     this.#run(pending, task.args, task.isRead);
+    if (
+      task.isRead &&
+      session.pending > 1 &&
+      isRepeatable(replica, session, task, this.#host.access)
+    )
+      session.repeatable = command;
   }
 
   /** Runs a command that was to be proxied, and that no other node has run: this one leads now. */

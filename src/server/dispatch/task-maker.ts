@@ -114,6 +114,19 @@ export class TaskMaker {
     return pending;
   }
 
+  /** The same, parsed, for a read that needs no task (`repeats.ts`). */
+  plainRead(session: Session, command: Task['command'], args: Args): PendingReply {
+    const pending = new PendingReply(
+      session,
+      REPLY_FROM_ELSEWHERE,
+      command,
+      this.parse(command, args),
+    );
+    this.#noteMap(pending);
+    this.#host.statistics.observer.prepare(pending, args);
+    return pending;
+  }
+
   parse(command: Task['command'], args: Args): unknown {
     if (command.kind === 'local') return args.copy();
     try {

@@ -184,6 +184,7 @@ export class Connection implements Transport, SocketEvents {
   #process(): void {
     const { session } = this;
     const mark = this.#host.world.meter?.begin();
+    session.repeatable = null;
     // It may have logged in since, if the directory was asked.
     this.#followLogin();
     while (!session.closing && !this.#waits && this.#upgraded === null && !this.#closed) {
@@ -333,6 +334,7 @@ export class Connection implements Transport, SocketEvents {
     const args = this.#held;
     if (args === null || this.#closed) return;
     this.#held = null;
+    this.session.repeatable = null;
     this.#host.dispatch(this.session, args);
     if (this.#held === null) this.proceed();
   }

@@ -44,6 +44,7 @@ class Host implements ConnectionHost {
 
   now = () => asMonotonicMs(0);
   dispatch = () => {};
+  noteInput = () => null;
   closed = () => {};
   complain = () => {};
   pubsub = { forget: () => {}, tracking: { sendDeferred: (): void => {} } };
