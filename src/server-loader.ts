@@ -10,13 +10,20 @@ import { workerData } from 'node:worker_threads';
 import { gunzipSync } from 'node:zlib';
 import type { LoaderHooks } from './threads.ts';
 import { CodeCache, userCacheFolders } from './world/service/code-cache.ts';
-import { SERVER_FLAGS, setCompilerFlags, USUAL_FLAGS } from './world/service/compiler-flags.ts';
+import {
+  SERVER_FLAGS,
+  setCompilerFlags,
+  USUAL_FLAGS,
+  WARM_FLAGS,
+} from './world/service/compiler-flags.ts';
 import { resetHeapFlags, setParallelScavenges } from './world/service/heap-flags.ts';
 import type { ServiceStart } from './world/service/service.ts';
 
-/** In ms after the server is ready. V8 compiles a function when it first runs, and by then most have. */
-const SAVE_DELAY = 2000;
-/** A server that works for a smaller share of that time counts as idle. */
+/** In ms. V8 compiles a function when it first runs, and one period after a start most have. */
+const PERIOD = 2000;
+/** After so many busy periods, the code of the usual commands is optimized. */
+const COLD_PERIODS = 4;
+/** A server that works for a smaller share of a period counts as idle. */
 const IDLE_UTILIZATION = 0.1;
 /** About the size of the server's bundle, so that it is decompressed in one piece. */
 const SOURCE_BYTES: number = 4 * 1024 * 1024;
@@ -28,6 +35,7 @@ type Program = (
   url: string,
 ) => Promise<{ readonly hooks: LoaderHooks }>;
 
+let serverFlags = SERVER_FLAGS;
 if (!(workerData as ServiceStart).isOwned) resetHeapFlags();
 // Flags belong to the process, which may have had an earlier server thread.
 useFlags('usual');
@@ -43,7 +51,7 @@ const cache = new CodeCache({
 const script = compile();
 
 function useFlags(which: 'usual' | 'server'): void {
-  setCompilerFlags(which === 'usual' ? USUAL_FLAGS : SERVER_FLAGS);
+  setCompilerFlags(which === 'usual' ? USUAL_FLAGS : serverFlags);
   setParallelScavenges(which === 'usual');
 }
 
@@ -71,17 +79,20 @@ function saveSoon(warmUp: () => void): void {
     useFlags('server');
   };
   process.once('exit', save);
-  whenIdle(save);
+  // Saving stops the server for a fifth of a second. One that is never idle saves when it exits.
+  afterPeriods(1, 'idle', save);
 }
 
-/** Saving stops the server for a fifth of a second. One that is never idle saves when it exits. */
-function whenIdle(callback: () => void): void {
+/** Calls back when the server has been in this state for so many periods, which need not be adjacent. */
+function afterPeriods(count: number, state: 'idle' | 'busy', callback: () => void): void {
   const before = performance.eventLoopUtilization();
   const check = (): void => {
-    if (performance.eventLoopUtilization(before).utilization < IDLE_UTILIZATION) callback();
-    else whenIdle(callback);
+    const isBusy = performance.eventLoopUtilization(before).utilization > IDLE_UTILIZATION;
+    const left = isBusy === (state === 'busy') ? count - 1 : count;
+    if (left === 0) callback();
+    else afterPeriods(left, state, callback);
   };
-  setTimeout(check, SAVE_DELAY).unref();
+  setTimeout(check, PERIOD).unref();
 }
 
 const program = script.runInThisContext() as Program;
@@ -89,6 +100,10 @@ const program = script.runInThisContext() as Program;
 void program(createRequire(url), (id) => import(id), url.href).then(({ hooks }) => {
   hooks.ready = (): void => {
     useFlags('server');
+    afterPeriods(COLD_PERIODS, 'busy', () => {
+      serverFlags = WARM_FLAGS;
+      useFlags('server');
+    });
     if (script.cachedDataRejected !== false) saveSoon(hooks.warmUp);
   };
 });

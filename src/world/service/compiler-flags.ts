@@ -28,10 +28,13 @@ export const USUAL_FLAGS: CompilerFlags = { inlining: 920, budget: 67_584, check
 export const SERVER_FLAGS: CompilerFlags = {
   ...USUAL_FLAGS,
   alwaysInlined: 70,
+  budget: 90_000,
   small: 0,
   bytesPerCheck: 5000,
   calls: 15_000,
 };
+/** Once the commands are fast, Node.js 20 has time for what runs only once for each batch of them. */
+export const WARM_FLAGS: CompilerFlags = { ...SERVER_FLAGS, budget: 16_000 };
 
 export function setCompilerFlags(flags: CompilerFlags): void {
   const { inlining, budget, checks, small, bytesPerCheck = 150, calls = 3000 } = flags;
