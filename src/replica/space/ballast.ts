@@ -18,6 +18,8 @@ export class Ballast {
   /** One step, while the ballast is in use. */
   #words: Uint32Array | null = null;
   #file: File | null = null;
+  /** The file whose sync is under way. */
+  #syncing: File | null = null;
   bytes = 0;
 
   constructor(files: Files, path: string) {
@@ -40,10 +42,20 @@ export class Ballast {
         this.#file.truncate(0);
       }
       this.#file.write([new Uint8Array(words.buffer)], this.bytes);
+      this.#writeBack(this.#file);
     });
     if (hasGrown) this.bytes += BALLAST_STEP;
     else this.close();
     return hasGrown;
+  }
+
+  /** Otherwise the system writes all steps at once some time later, and the log's syncs wait behind them. */
+  #writeBack(file: File): void {
+    if (this.#syncing === file) return;
+    this.#syncing = file;
+    file.syncCallback(() => {
+      if (this.#syncing === file) this.#syncing = null;
+    });
   }
 
   /** Apart from `grow`, which V8 would otherwise compile again and again during a start. */
@@ -58,6 +70,8 @@ export class Ballast {
   }
 
   close(): void {
+    // A file stays open until its sync ends, but its space is needed now.
+    if (this.#syncing === this.#file) succeeds(() => this.#file?.truncate(0));
     succeeds(() => this.#file?.close());
     this.#file = null;
     this.#words = null;
