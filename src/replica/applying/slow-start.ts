@@ -2,10 +2,10 @@ import { asLogIndex, type LogIndex, NO_INDEX } from '../../base/ids.ts';
 import { LIMITS } from '../../base/limits.ts';
 
 /** Entries a second: at first, and more for each one that has been applied. */
-const FIRST_RATE = 300;
+const FIRST_RATE = 200;
 const RATE_PER_ENTRY = 0.7;
 /** The rate is also high enough to apply the backlog within so many seconds. */
-const BACKLOG_SECONDS = 2;
+const BACKLOG_SECONDS = 3;
 const MAX_BACKLOG = 4096;
 /** V8 has optimized the code after so many entries. */
 const WARM_ENTRIES = 16_384;

@@ -14,11 +14,11 @@ function backlogs(perSecond) {
 }
 
 t.test('light traffic is not delayed, and any other only briefly', async (t) => {
-  t.equal(Math.max(...backlogs(300)), 0);
+  t.equal(Math.max(...backlogs(200)), 0);
   for (const rate of [1000, 2000, 5000, 100_000]) {
     const all = backlogs(rate);
     const most = Math.max(...all);
-    t.ok(most > 0 && most <= Math.min(4096, 1.5 * rate), `${most} at ${rate} a second`);
+    t.ok(most > 0 && most <= Math.min(4096, 1.8 * rate), `${most} at ${rate} a second`);
     t.equal(Math.max(...all.slice(500)), 0, 'none after five seconds');
   }
 });
