@@ -46,7 +46,7 @@ interface WarmUpSetup {
 
 /**
  * Runs common commands on a scratch keyspace after a start, so that the first clients do not wait for their
- * compilation. It uses the server's own classes, because V8 specializes code for the objects that it has seen.
+ * compilation. It uses the server's own classes, because V8 specializes code for the objects that it sees.
  */
 export class WarmUp implements BackgroundTask {
   readonly name: TaskName = 'warm-up';

@@ -17,7 +17,7 @@ interface ScheduleSetup {
   readonly received: { readonly appends: number; readonly appendsWithEntries: number };
 }
 
-/** Decides which committed entries a turn applies. A leader applies them all, and a follower can often wait. */
+/** Decides which committed entries a turn applies. A leader applies all, but a follower can often wait. */
 export class ApplySchedule {
   readonly #setup: ScheduleSetup;
   /** This node has once applied all that a leader had committed. */
@@ -31,7 +31,7 @@ export class ApplySchedule {
     this.#setup = setup;
   }
 
-  /** Returns the last entry to apply now, or null for none. `isWanted`: the server has asked for this turn. */
+  /** Returns the last entry to apply now, or null. With `isWanted`, the server has asked for this turn. */
   due(applied: LogIndex, isWanted: boolean): LogIndex | null {
     const { raft, slowStart, bound, isWitness } = this.#setup;
     const follows = raft.role === 'follower' && raft.leader !== NO_NODE && !isWitness;

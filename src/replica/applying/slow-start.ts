@@ -13,8 +13,8 @@ const WARM_ENTRIES = 16_384;
 const IDLE_TIME = 100;
 
 /**
- * Paces the first entries that a follower applies. Until V8 has optimized its code, applying costs several times
- * as much, and takes the CPU from the acknowledgements, from the compiler, and from a leader on the same machine.
+ * Paces the first entries that a follower applies. Until V8 has optimized its code, applying costs several
+ * times as much, and takes the CPU from the acknowledgements, the compiler, and a leader on the same machine.
  * So the rate starts low and doubles every second. Pacing ends for good as soon as it would delay anybody.
  */
 export class SlowStart {

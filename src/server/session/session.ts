@@ -72,7 +72,7 @@ export class Session implements LocalSession {
   /** It has sent MONITOR. */
   isMonitor = false;
   lastCommand = 'NULL';
-  /** A read that may repeat without being checked, as long as nothing else has run (`dispatch/repeats.ts`). */
+  /** A read that may repeat without being checked, while nothing else has run (`dispatch/repeats.ts`). */
   repeatable: object | null = null;
   commands = 0;
   /** Commands that its scripts have run. */

@@ -67,8 +67,7 @@ export function makePlan(seed: number, random: Prng): Plan {
     cluster: {
       seed,
       voters,
-      awaitsCommits: seed % 5 < 2,
-      replays: seed % 7 < 2,
+      ...followerHabits(seed),
       raft: {
         electionTimeout,
         heartbeatInterval: Math.floor(electionTimeout / (3 + random.below(3))),
@@ -123,4 +122,8 @@ function calmSnapshots(timeout: number): SnapshotOptions {
     falseReports: 0,
     failures: 0,
   };
+}
+
+function followerHabits(seed: number): { awaitsCommits: boolean; replays: boolean } {
+  return { awaitsCommits: seed % 5 < 2, replays: seed % 7 < 2 };
 }

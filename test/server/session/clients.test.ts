@@ -45,6 +45,7 @@ class Host implements ConnectionHost {
   now = () => asMonotonicMs(0);
   dispatch = () => {};
   noteInput = () => null;
+  world = {};
   closed = () => {};
   complain = () => {};
   pubsub = { forget: () => {}, tracking: { sendDeferred: (): void => {} } };
