@@ -101,12 +101,14 @@ export const DROPPED = [
     'Validator',
     `validators.${name}`,
   ]),
-  ...Object.entries({ BUSY_FLAGS: '', CALM_FLAGS: ', checks: 60, small: 0' }).map(([name, more]) => [
-    'world/service/compiler-flags',
-    name,
-    'CompilerFlags',
-    `{ ...USUAL_FLAGS, inlining: 3000, budget: 20_000${more} }`,
-  ]),
+  ...Object.entries({ BUSY_FLAGS: '', CALM_FLAGS: ', checks: 60, small: 0' }).map(
+    ([name, more]) => [
+      'world/service/compiler-flags',
+      name,
+      'CompilerFlags',
+      `{ ...USUAL_FLAGS, inlining: 3000, budget: 20_000${more} }`,
+    ],
+  ),
   [
     'server/observe/load',
     'watchLoad',
