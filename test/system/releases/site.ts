@@ -76,9 +76,10 @@ export class Site {
       const leaders: RealNode[] = [];
       for (const node of this.running) {
         if ((await node.info('raft'))['raft_is_witness'] === 'yes') continue;
-        const { isLeader, state } = await slotFacts(node);
-        if (!isLeader) continue;
+        if (!(await slotFacts(node)).isLeader) continue;
+        // A new leader knows of a move only when it has applied its log, which this read waits for.
         await node.call('DBSIZE');
+        const { state } = await slotFacts(node);
         if (state !== null && (state.departure !== null || state.arrivals.length > 0))
           return undefined;
         leaders.push(node);
