@@ -25,6 +25,8 @@ const PERIOD = 2000;
 const COLD_PERIODS = 4;
 /** A server that works for a smaller share of a period counts as idle. */
 const IDLE_UTILIZATION = 0.1;
+/** It counts as busy if it uses more of a core than this. */
+const BUSY_UTILIZATION = 0.2;
 /** About the size of the server's bundle, so that it is decompressed in one piece. */
 const SOURCE_BYTES: number = 4 * 1024 * 1024;
 
@@ -86,9 +88,13 @@ function saveSoon(warmUp: () => void): void {
 /** Calls back when the server has been in this state for so many periods, which need not be adjacent. */
 function afterPeriods(count: number, state: 'idle' | 'busy', callback: () => void): void {
   const before = performance.eventLoopUtilization();
+  const cpuBefore = process.cpuUsage();
   const check = (): void => {
-    const isBusy = performance.eventLoopUtilization(before).utilization > IDLE_UTILIZATION;
-    const left = isBusy === (state === 'busy') ? count - 1 : count;
+    // A server that mostly waits for a CPU is neither.
+    const { user, system } = process.cpuUsage(cpuBefore);
+    const isBusy = (user + system) / 1000 > BUSY_UTILIZATION * PERIOD;
+    const isIdle = performance.eventLoopUtilization(before).utilization < IDLE_UTILIZATION;
+    const left = (state === 'busy' ? isBusy : isIdle) ? count - 1 : count;
     if (left === 0) callback();
     else afterPeriods(left, state, callback);
   };

@@ -6,10 +6,10 @@ import { IS_BUN } from '../memory-limits.ts';
 const FIRST_HELPER = 2;
 const HELPERS = 4;
 /**
- * Together they then weigh a sixth as much as the server's thread. With less they would delay it, because
+ * Together they then weigh a quarter as much as the server's thread. With less they would delay it, because
  * a garbage collection waits for them.
  */
-const NICER_BY = 14;
+const NICER_BY = 12;
 const NICEST = 19;
 
 /** The ids of this process's threads, oldest first. `readdirSync` would sort them by name. */
