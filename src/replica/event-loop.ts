@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.ts';
-import type { LogIndex, MonotonicMs } from '../base/ids.ts';
+import { type LogIndex, type MonotonicMs, NO_NODE } from '../base/ids.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { findMember } from '../raft/configuration.ts';
 import type { Raft } from '../raft/raft.ts';
@@ -8,6 +8,7 @@ import { type Appender, TIME_ENTRY_INTERVAL } from './appender.ts';
 import type { ApplyLoop } from './apply-loop.ts';
 import { ReplayDetector } from './applying/replay.ts';
 import type { ApplySchedule } from './applying/schedule.ts';
+import type { SlowStart } from './applying/slow-start.ts';
 import type { ClockTalk } from './clock-talk.ts';
 import type { CommitCallbacks } from './commit-callbacks.ts';
 import type { DivergenceDetector } from './divergence/detector.ts';
@@ -57,6 +58,7 @@ interface DrivenReplica {
   readonly repair: Repair;
   readonly storage: StorageRepair;
   readonly skips: SkipAgreement;
+  readonly slowStart: SlowStart;
   readonly isLeader: boolean;
   readonly servesReads: boolean;
   readonly applied: LogIndex;
@@ -241,11 +243,18 @@ export class EventLoop {
     const due = isLoading ? raft.commit : this.#setup.schedule.due(replica.applied, isWanted);
     if (due === null) return;
     if (!isLoading && replica.applied < due) this.#applySlice(due);
-    if (raft.setReplaying(isLoading || this.#replay.isReplaying(replica.applied, due, raft.now)))
-      replica.turns.requestForCore();
+    if (raft.setReplaying(isLoading || this.#isReplaying(due))) replica.turns.requestForCore();
     if (isLoading) return;
     replica.readIndexes.applied(replica.applied);
     this.#setup.waits.applied(replica.applied, (index) => raft.termAt(index));
+  }
+
+  /** What a node has found in its log may be slow to apply, and it knows that only later. */
+  #isReplaying(due: LogIndex): boolean {
+    const { raft, applied, store } = this.#replica;
+    const found = Math.min(store.log.recovered.lastIndex, raft.last);
+    const hasOldEntries = applied < found && raft.leader !== NO_NODE;
+    return this.#replay.isReplaying(applied, due, raft.now) || hasOldEntries;
   }
 
   /** Keys expire while entries are applied, so the more numerous of the two get the blame for the time. */
@@ -254,7 +263,11 @@ export class EventLoop {
     const { keyspace, applied } = this.#replica;
     const { expired } = keyspace;
     const mark = world.meter?.begin();
-    applyLoop.run(due);
+    for (let before = -1; this.#replica.applied > before; ) {
+      before = this.#replica.applied;
+      applyLoop.run(due);
+      if (!this.#replica.slowStart.mustCatchUp(this.#replica.applied)) break;
+    }
     const isExpiry = keyspace.expired - expired > this.#replica.applied - applied;
     world.meter?.end(isExpiry ? 'expiry' : 'apply', mark);
   }

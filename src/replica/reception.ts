@@ -1,6 +1,7 @@
 import { asLogIndex, type NodeId } from '../base/ids.ts';
 import { findMember, isVoter } from '../raft/configuration.ts';
 import type { Raft } from '../raft/raft.ts';
+import type { SlowStart } from './applying/slow-start.ts';
 import type { ClockTalk } from './clock-talk.ts';
 import type { DivergenceDetector } from './divergence/detector.ts';
 import type { Repair } from './divergence/repair.ts';
@@ -61,6 +62,7 @@ interface ReceptionSetup {
   /** Tells the core the time. */
   readonly wake: () => void;
   readonly turns: Turns;
+  readonly slowStart: SlowStart;
   /** This node is no longer a member. */
   readonly removed: () => void;
 }
@@ -181,6 +183,7 @@ export class Reception {
     wake();
     const { readConfirmed, commit, term } = raft;
     if (message.kind === 'append') {
+      this.#setup.slowStart.received(frame.body, message.last);
       if (!snapshots.appends.take(message)) return false;
     } else if (message.kind !== 'timeout-now' || !space.isStuck) {
       // While its disk is stuck, a node cannot even store its own vote.

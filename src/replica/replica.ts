@@ -260,6 +260,7 @@ export class Replica {
     return new Reception({
       ...parts,
       readIndexes: this.readIndexes,
+      slowStart: this.slowStart,
       refill: this.storage.refill,
       rollback: this.rollback,
       clockTalk: this.#clockTalk,

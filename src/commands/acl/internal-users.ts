@@ -24,6 +24,9 @@ import { SPACED_RULE } from './typed-rules.ts';
 import { splitRules, User } from './user.ts';
 import { applySource, noteFirstUser, OCCASIONS, type UserSource } from './user-sources.ts';
 
+/** The names of the entries that change users begin with this. */
+export const USER_COMMAND = 'raft.user-';
+
 export const SET_USER = 'raft.user-set';
 export const SET_PASSWORD = 'raft.user-password';
 export const DELETE_USERS = 'raft.user-delete';

@@ -1,5 +1,8 @@
 import { asLogIndex, type LogIndex, NO_INDEX } from '../../base/ids.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { USER_COMMAND } from '../../commands/acl/internal-users.ts';
+import { DEFINITIONS } from '../../commands/definitions/merge.ts';
+import { setSettings } from '../../commands/policy/settings.ts';
 
 /** Entries a second: at first, and more for each one that has been applied. */
 const FIRST_RATE = 200;
@@ -11,6 +14,8 @@ const MAX_BACKLOG = 4096;
 const WARM_ENTRIES = 16_384;
 /** After so many ms without a commit, the CPU is free. */
 const IDLE_TIME = 100;
+/** Entries with these names can change who may log in. */
+const ACCESS_COMMANDS: readonly string[] = [USER_COMMAND, DEFINITIONS, setSettings.name];
 
 /**
  * Paces the first entries that a follower applies. Until V8 has optimized its code, applying costs several
@@ -21,6 +26,8 @@ export class SlowStart {
   /** The last entry that has been held back. Clients of this node wait until it is applied. */
   delayedUntil: LogIndex = NO_INDEX;
   #isOver = false;
+  /** The end of the last append that may change users. */
+  #usersChangeAt: LogIndex = NO_INDEX;
   /** The last entry that may be applied, and how many this process has been allowed. */
   #allowed = 0;
   #count = 0;
@@ -33,13 +40,29 @@ export class SlowStart {
     return this.#isOver;
   }
 
+  /** An append has arrived with these records. Data that only looks like a change of users does no harm. */
+  received(records: Buffer, last: LogIndex): void {
+    if (this.#isOver && this.delayedUntil === NO_INDEX) return;
+    if (ACCESS_COMMANDS.some((name) => records.includes(name))) this.#usersChangeAt = last;
+  }
+
+  /** Logins are checked in many places, so what was held back before a change of users is applied at once. */
+  mustCatchUp(applied: LogIndex): boolean {
+    if (applied >= this.delayedUntil) this.delayedUntil = NO_INDEX;
+    return applied < this.delayedUntil && applied < this.#usersChangeAt;
+  }
+
   /** Returns the last entry to apply now. Without `mayDelay`, that is `commit`. */
   limit(applied: LogIndex, commit: LogIndex, now: number, mayDelay: boolean): LogIndex {
     if (commit !== this.#commit) this.#committedAt = now;
     this.#commit = commit;
     const from = Math.min(Math.max(this.#allowed, applied), commit);
     const backlog = commit - from;
-    const isPaced = mayDelay && !this.#isOver && now - this.#committedAt < IDLE_TIME;
+    const isPaced =
+      mayDelay &&
+      applied >= this.#usersChangeAt &&
+      !this.#isOver &&
+      now - this.#committedAt < IDLE_TIME;
     const count = isPaced ? Math.max(this.#take(backlog, now), backlog - MAX_BACKLOG) : backlog;
     this.#count += count;
     this.#isOver ||= this.#count > WARM_ENTRIES;

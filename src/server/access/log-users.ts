@@ -1,5 +1,6 @@
 import { payloadStart, recordKind } from '../../../raftlog/index.ts';
 import { Prng } from '../../base/prng.ts';
+import { USER_COMMAND } from '../../commands/acl/internal-users.ts';
 import { copyUsers } from '../../commands/acl/stored-users.ts';
 import { localBudget } from '../../commands/budget.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
@@ -13,8 +14,6 @@ import { parseCommand } from '../../resp/command-parser.ts';
 import { isError } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
 
-/** What the names of all commands that change users begin with. */
-const USER_COMMAND = 'raft.user-';
 const SLICE_MS = 10;
 /** Entries between two looks at the clock. */
 const SLICE_ENTRIES = 256;

@@ -1,4 +1,3 @@
-import { NO_INDEX } from '../../base/ids.ts';
 import type { LocalCommand } from '../../commands/command.ts';
 import { clientTracking } from '../../commands/connection/client-tracking.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -53,14 +52,11 @@ export class CatchUp {
     return { kind: 'wait', reason: 'catch-up', isOver, hasExpired: (waited) => waited >= MAX_WAIT };
   }
 
-  /** No client may notice that a follower has paced its entries after a start, least of all a login. */
+  /** No client may notice that a follower has paced its entries after a start. */
   holdsForSlowStart(session: Session, args: Args, replica: Replica): boolean {
     const { slowStart } = replica;
     const isOver = (): boolean => replica.applied >= slowStart.delayedUntil;
-    if (isOver()) {
-      slowStart.delayedUntil = NO_INDEX;
-      return false;
-    }
+    if (isOver()) return false;
     if (session.transport.kind !== 'socket' || lastWait(session) !== undefined) return false;
     replica.awaitCommits();
     const hasExpired = (waited: number): boolean => waited >= MAX_SLOW_START_WAIT;

@@ -30,7 +30,8 @@ function paced() {
   const writer = client(leader);
   cluster.ask(writer, ['ACL', 'SETUSER', 'ann', 'on', '>secret']);
   for (let i = 0; i < 600; i++) send(writer, 'INCR', 'n');
-  cluster.ask(writer, ['ACL', 'DELUSER', 'ann']);
+  cluster.ask(writer, ['WAIT', '2', '0']);
+  pass(30);
   const { replica } = followers[0].server.node;
   return {
     cluster,
@@ -45,11 +46,22 @@ function paced() {
 t.test('a client of a paced follower sees all that is committed', async (t) => {
   const { followers, client, pass, backlog } = paced();
   t.ok(backlog() > 100);
-  const login = send(client(followers[0]), 'AUTH', 'ann', 'secret');
-  pass(10);
-  t.equal(backlog(), 0);
-  pass(200);
-  t.match(login.text, /^WRONGPASS/);
+  const reader = client(followers[0]);
+  send(reader, 'READONLY');
+  const read = send(reader, 'GET', 'n');
+  pass(20);
+  t.equal(read.text, '600');
+});
+
+t.test('a change of users holds on a paced follower when it is acknowledged', async (t) => {
+  for (const words of ['ACL DELUSER ann', 'acl setuser default >pw']) {
+    const { cluster, leader, followers, client, backlog } = paced();
+    const { keyspace } = followers[0].server.node.replica;
+    const { usersVersion } = keyspace;
+    t.ok(backlog() > 100);
+    cluster.ask(client(leader), words.split(' '));
+    t.ok(keyspace.usersVersion > usersVersion, words);
+  }
 });
 
 t.test('the backlog is applied when the leader is lost, or the writes pause', async (t) => {

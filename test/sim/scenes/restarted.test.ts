@@ -73,3 +73,18 @@ t.test('a transfer to a node that replays for long is refused', async (t) => {
   t.match(reply.text, /^ERR transfer timed out: node \d+ is still replaying/);
   t.ok(leader.leads);
 });
+
+t.test('a restarted node counts as replaying from its first answer on', async (t) => {
+  const { cluster, leader, followers, simulation } = formed(4, 3, [
+    '--raft.log-delay-apply',
+    '20000',
+  ]);
+  const { raft } = leader.server.node.replica;
+  const { self } = followers[0].server.node.replica;
+  followers[0].crash('kill');
+  simulation.run(simulation.now + 50);
+  followers[0].restart();
+  cluster.until('it has a leader', () => followers[0].server?.node.replica?.leader > 0);
+  simulation.run(simulation.now + 10);
+  t.ok(raft.isReplaying(self));
+});
