@@ -27,6 +27,7 @@ export interface HostOf<Connection> {
   endBlocked(session: Session): void;
   closed(connection: Connection): void;
   readonly clients: {
+    readonly count: number;
     loggedOut(connection: Connection): void;
     activate(connection: Connection): void;
   };

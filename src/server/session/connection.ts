@@ -277,11 +277,11 @@ export class Connection implements Transport, SocketEvents {
   }
 
   #inputLimit(): number {
-    const { settings, facts } = this.#host;
+    const { settings, facts, clients } = this.#host;
     return inputLimit(
       this.isHeld || this.#strict,
       settings.clientQueryBufferLimit,
-      facts.memory.clientBytes,
+      facts.memory.clientBytes / Math.max(1, clients.count),
     );
   }
 
@@ -343,7 +343,8 @@ export class Connection implements Transport, SocketEvents {
   proceed(): void {
     if (!this.#waits || this.#held !== null || this.#closed) return;
     if (this.role === 'dismissed') return;
-    if (!this.#host.isReading || this.#isFull()) return;
+    // A client that has closed cannot send its commands to another node, so a stopping one runs them.
+    if (!(this.#host.isReading || this.#inputEnded) || this.#isFull()) return;
     this.#waits = false;
     this.#process();
   }
@@ -403,6 +404,8 @@ export class Connection implements Transport, SocketEvents {
     }
     session.share.flushed();
     if (this.#waits) this.proceed();
+    // A client that sends everything before it reads anything would otherwise be stuck.
+    if (this.#paused && session.replies.leavesUnread && !this.#closed) this.#keep();
   }
 
   /** Whether the client leaves more replies unread than client-output-buffer-limit allows. */

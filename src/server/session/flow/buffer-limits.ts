@@ -13,8 +13,8 @@ const LITTLE_UNREAD = { hard: 256 * 1024, soft: 0, seconds: 0 };
 const MAX_WAITING_INPUT_BYTES: number = 1024 * 1024;
 /** The same while it only waits for its turn. What has been read runs even if the client then resets. */
 const MAX_READ_AHEAD_BYTES: number = 4 * 1024 * 1024;
-/** Reading ahead takes at most this part of the memory for all clients. */
-const READ_AHEAD_PART: number = 1 / 64;
+/** Reading ahead takes at most this part of a client's share of the memory for all clients. */
+const READ_AHEAD_PART: number = 1 / 16;
 /**
  * Bytes a client may send without reading its replies before the next ones are produced all the
  * same: it may send everything before it reads anything.
