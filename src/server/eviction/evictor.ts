@@ -89,7 +89,13 @@ export class Evictor {
   /** The dataset is above `maxmemory`, and evicting cannot help. */
   get isFull(): boolean {
     const { maxmemory } = this.#host.settings;
-    return maxmemory > 0 && this.used > maxmemory && !this.canEvict;
+    return maxmemory > 0 && this.used > maxmemory && !this.canEvict && !this.#awaitsExpiry;
+  }
+
+  /** Expired keys are being deleted, so no write is refused and no live key is evicted for their memory. */
+  get #awaitsExpiry(): boolean {
+    const { replica } = this.#host.node;
+    return replica?.appender.isExpiring === true && mayEvict(replica);
   }
 
   /** Only locked keys were found. Writes must not wait then, because one of them ends the lock. */
@@ -106,12 +112,16 @@ export class Evictor {
   get isBehind(): boolean {
     const { settings, node } = this.#host;
     const { limit } = this;
-    if (limit === Number.POSITIVE_INFINITY || evictionOrder(settings) === null) return false;
+    if (limit === Number.POSITIVE_INFINITY) return false;
+    if (evictionOrder(settings) === null) return this.used > limit && this.#awaitsExpiry;
     const { replica } = node;
     if (replica?.servesReads !== true || !replica.raft.acceptsProposals) return false;
     if (replica.keyspace.isFollowing) return false;
     const coming = this.used + replica.unappliedBytes;
-    return coming > limit * (1 + TOLERATED_PART) && (this.used <= limit || this.canEvict);
+    return (
+      coming > limit * (1 + TOLERATED_PART) &&
+      (this.used <= limit || this.canEvict || this.#awaitsExpiry)
+    );
   }
 
   /** Milliseconds for which the dataset has been above the limit while keys are evicted; 0: it is not. */
@@ -153,7 +163,8 @@ export class Evictor {
     const victims = this.#victims;
     let goal = this.#goal;
     this.#goal = 0;
-    if (replica === null || this.#excess <= 0 || !mayEvict(replica)) return false;
+    if (replica === null || this.#excess <= 0 || !mayEvict(replica) || this.#awaitsExpiry)
+      return false;
     if (this.#awaitsEntries(replica)) victims.resume(replica.keyspace);
     else {
       victims.begin(replica.keyspace);

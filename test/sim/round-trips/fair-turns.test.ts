@@ -138,3 +138,46 @@ for (const size of [1, 2]) {
     },
   );
 }
+
+for (const policy of ['noeviction', 'allkeys-lru']) {
+  t.test(`with ${policy}, expired keys make room before anything else happens`, async (t) => {
+    const cluster = new DistantCluster(ZONES, ['--maxmemory-policy', policy], 1);
+    const client = cluster.connect(A);
+    const fill = "for i = 1, 8000 do redis.call('SET', i, i, 'PX', i <= 1000 and 100000 or 50) end";
+    cluster.ask(client, ['EVAL', fill, '0']);
+    const { keyspace } = cluster.node(A).server.node.replica;
+    cluster.ask(client, ['CONFIG', 'SET', 'maxmemory', `${keyspace.bytes + 1000}`]);
+    cluster.ask(client, ['CONFIG', 'SET', 'raft.log-delay-apply', '1000']);
+    while (keyspace.expired === 0) cluster.pass(1);
+    const value = 'v'.repeat(keyspace.bytes / 2);
+    cluster.ask(client, ['SET', 'large', value]);
+    cluster.ask(client, ['SET', 'small', 'v']);
+    cluster.pass(500);
+    t.equal(keyspace.size, 1003);
+  });
+}
+
+t.test('a stopping server runs what a client has sent before it closed', async (t) => {
+  const cluster = new DistantCluster(ZONES, [], 1);
+  charge(cluster, 'incr', 0.04);
+  const { server, address } = cluster.node(A);
+  const { replica } = server.node;
+  const before = replica.applied;
+  const socket = cluster.simulation.machine('loader').world.network.connect(address, {
+    connected: () => {
+      socket.write(
+        Buffer.concat(
+          [['CLIENT', 'REPLY', 'OFF'], ...new Array(2500).fill(INCR)].map(encodeCommand),
+        ),
+      );
+      socket.end();
+    },
+    data: () => {},
+    closed: () => {},
+  });
+  const admin = cluster.connect(A);
+  while (replica.applied === before) cluster.pass(1);
+  admin.send(['SHUTDOWN'], () => {});
+  cluster.pass(1000);
+  t.equal(replica.applied - before, 2500);
+});
