@@ -162,6 +162,8 @@ t.test('a replicaof line with a node of the own cluster is ignored', async (t) =
 
 t.test('a backup is refused if an import begins before its snapshot is taken', async (t) => {
   const { cluster, direct, other } = scene(SEED);
+  // It is connected first, so that its command arrives first.
+  pipeline(cluster, direct, ['PING']);
   const backup = new Pending(direct, 'RAFT.BACKUP', 'BEGIN');
   t.same(pipeline(cluster, other, ['RAFT.LOAD', 'BEGIN', 'x']), ['OK']);
   pass(cluster, 2000);

@@ -130,8 +130,10 @@ t.test('a node without the setting ends again, and the others serve', async (t) 
 t.test('a node that has applied the entry is outvoted', async (t) => {
   const s = new Stricken(t).poisoned();
   const [sound, ...others] = s.cluster.nodes as [SimNode, ...SimNode[]];
-  s.sound.add(sound);
+  // A leader with the bug would crash before it tells anybody of the commit.
+  for (const node of s.cluster.nodes) s.sound.add(node);
   s.start('');
+  for (const node of others) s.sound.delete(node);
   t.equal(replicaOf(sound).keyspace.size, 2, 'it has applied the entry');
   s.start(s.advice, others);
   t.same([s.repairs, s.agrees(), s.ask(['GET', 'poison'])], [[1, 0, 0], true, [null]]);
