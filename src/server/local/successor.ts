@@ -16,7 +16,7 @@ interface SuccessorRequest {
 
 /**
  * Calls back with the target of a transfer once that is not replaying its log, or after the timeout.
- * The leader serves its clients meanwhile. If there is nothing to wait for, the call comes before this returns.
+ * The leader serves its clients meanwhile. With nothing to wait for, the call comes before this returns.
  */
 export function awaitSuccessor(
   { world, raft, wanted, timeout }: SuccessorRequest,

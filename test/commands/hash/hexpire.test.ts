@@ -170,7 +170,7 @@ t.test('more fields than one entry deletes are all gone at once', async (t) => {
   t.same(h.call('HGETALL', 'h'), ['stays', '']);
   t.same(h.call('HTTL', 'h', 'FIELDS', '2', 'f4999', 'stays'), [-2, -1]);
   t.same(h.call('HEXPIRE', 'h', '10', 'FIELDS', '1', 'f4999'), [-2]);
-  for (let i = 0; i < 6; i++) h.pass(1);
+  for (let i = 0; i < 4000 / 32; i++) h.pass(1);
   t.equal(h.keyspace.expiredFields, 5000);
   t.same(h.call('HGETALL', 'h'), ['stays', '']);
 });

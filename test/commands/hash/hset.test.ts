@@ -71,7 +71,7 @@ t.test('a field whose time has come is new to HSET and HSETNX', async (t) => {
   t.equal(h.call('HSET', 'h', 'f7', 'new'), 1);
   t.equal(h.call('HSETNX', 'h', 'f8', 'new'), 1);
   t.equal(h.call('HGET', 'h', 'f8'), 'new');
-  for (let i = 0; i < 5; i++) h.pass(1);
+  for (let i = 0; i < 4000 / 32; i++) h.pass(1);
   t.equal(h.call('HLEN', 'h'), 999);
   t.equal(h.keyspace.expiredFields, 5001);
 });

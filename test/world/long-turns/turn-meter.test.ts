@@ -103,7 +103,7 @@ t.test('short turns do not add up, and few of them are sampled', async (t) => {
     return thread.poll();
   });
   t.same(found.flat(), []);
-  t.equal(thread.samples, 26);
+  t.equal(thread.samples, 13);
 });
 
 t.test('a sleeping thread that is woken late has stood still', async (t) => {
