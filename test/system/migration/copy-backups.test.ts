@@ -17,6 +17,10 @@ async function source(t: Test): Promise<RedisProcess> {
 
 async function follow(node: RealNode, redis: RedisProcess): Promise<void> {
   await node.call('REPLICAOF', '127.0.0.1', `${redis.port}`);
+  await follows(node);
+}
+
+async function follows(node: RealNode): Promise<void> {
   await eventually(
     'it follows',
     async () => (await node.info('replication'))['master_link_status'] === 'up' || undefined,
@@ -53,8 +57,10 @@ for (const level of ['2', '3']) {
     await node.stop('SIGKILL');
     await makes('from-log', 'recover', '--from', node.dir);
     await node.start();
-    await cluster.leader();
-    t.match(await admin(['backup', '--from', `127.0.0.1:${node.port}`, backup]), { status: 0 });
+    // A backup is refused while the node replays its sync, or repeats it.
+    await follows(node);
+    const made = await admin(['backup', '--from', `127.0.0.1:${node.port}`, backup]);
+    t.equal(made.status, 0, 'the backup is made', { made });
     await node.stop('SIGKILL');
     await redis.run([['FLUSHALL']]);
     t.match(await admin(['verify', backup]), { status: 0, out: `follows ${redis.address}` });
