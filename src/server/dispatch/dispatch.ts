@@ -27,7 +27,6 @@ import { decodeCommand } from '../observe/carried.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
 import { ScriptAdmission } from '../scripts/admission.ts';
-import { isForLeader } from '../scripts/on-follower.ts';
 import { type PlannerHost, ScriptPlanner } from '../scripts/planner.ts';
 import { drive } from '../search/driver.ts';
 import { Indexer, lacksIndex } from '../search/indexer.ts';
@@ -39,6 +38,7 @@ import { AFTER_EARLIER_COMMANDS, EARLIER_COMMANDS, lastWait, type Wait } from '.
 import type { CatchUp } from './catch-up.ts';
 import type { Demotion } from './demotion.ts';
 import type { NodeFacts } from './facts.ts';
+import { FollowerReads } from './follower-reads.ts';
 import { allGates, awaitsEarlier, internalGates } from './gates.ts';
 import { Pause } from './pause.ts';
 import { firstKeySlot, lockOf, slotRefusal } from './read-slots.ts';
@@ -84,12 +84,14 @@ export class Dispatcher {
   readonly #admission: ScriptAdmission;
   readonly #writes: Writes;
   readonly #tasks: TaskMaker;
+  readonly #followerReads: FollowerReads;
   readonly #indexer: Indexer;
   readonly pause: Pause;
 
   constructor(host: DispatchHost) {
     this.#host = host;
     this.#tasks = new TaskMaker(host);
+    this.#followerReads = new FollowerReads(host, this.#tasks);
     this.#indexer = new Indexer(host);
     this.#router = new Router(host);
     this.#planner = new ScriptPlanner(host);
@@ -249,10 +251,11 @@ export class Dispatcher {
         this.#here(session, task);
         break;
       case 'stale-read':
-        if (!this.#readStale(session, task)) this.#data(session, task, false);
+        if (!this.#followerReads.readStale(this.#replica(), session, task))
+          this.#data(session, task, false);
         break;
       case 'follower-read':
-        this.#readOnFollower(session, task);
+        this.#followerReads.readConfirmed(session, task);
         break;
       case 'proxy':
         this.#proxy(session, task);
@@ -441,51 +444,6 @@ export class Dispatcher {
     session.replies.addRead(pending);
     if (session.pending === 1 && reads.isReady(pending)) session.replies.drain();
     else reads.wait(session);
-  }
-
-  #readOnFollower(session: Session, task: Task): void {
-    const { reads, statistics } = this.#host;
-    const pending = this.#tasks.pending(session, task);
-    session.replies.enqueue(pending);
-    pending.request = task.internal?.request ?? this.#tasks.parse(task.command, task.args);
-    if (isError(pending.request)) {
-      statistics.observer.refuse(task.command, true);
-      session.finish(pending, pending.request);
-      return;
-    }
-    pending.sent = encodeArgs(task.args);
-    reads.prepareOnFollower(pending);
-    session.replies.addRead(pending);
-    reads.wait(session);
-  }
-
-  /** READONLY. False: it is a script that needs the leader after all. */
-  #readStale(session: Session, task: Task): boolean {
-    const { command, args } = task;
-    const { reads, access, statistics } = this.#host;
-    assert(command.kind !== 'local', 'a stale read is a dataset command');
-    const request = this.#tasks.parse(command, args);
-    const isRestricted = checksRights(command) && access.rights(session) !== null;
-    const { slots } = this.#replica().keyspace;
-    if (isError(request)) session.reply(request);
-    else if (task.slot >= 0 && slots?.serves(task.slot) === false) return false;
-    else if (this.#tasks.needsEntry(command, task.slot)) return false;
-    else if (session.pending === 0 && this.#replica().applied >= session.lastWrite) {
-      statistics.observer.enterNow(session, command, args);
-      const reply = reads.runStale(command, request, session, isRestricted);
-      statistics.observer.leave();
-      if (command.kind === 'write' && isForLeader(reply)) return false;
-      statistics.observer.large.reply(session, command, args, reply);
-    } else {
-      const pending = this.#tasks.pending(session, task);
-      pending.request = request;
-      pending.isRestricted = isRestricted;
-      reads.prepareStale(pending, command, args);
-      session.replies.enqueue(pending);
-      session.replies.addRead(pending);
-      reads.wait(session);
-    }
-    return true;
   }
 }
 
