@@ -180,8 +180,14 @@ function followOwner(server: Server): void {
 function callHooks(server: Server): void {
   server.events.ready.add(() => hooks.ready());
   server.events.ready.add(() => {
-    const { table, statistics, world, settings } = server;
-    const setup = { table, stopwatch: statistics.observer, now: world.clock.wall() };
+    const { table, statistics, world, settings, node } = server;
+    const requests = (): number => {
+      const { replica } = node;
+      const entries =
+        replica === null ? 0 : replica.raft.last - replica.store.log.recovered.lastIndex;
+      return Math.max(statistics.commands, entries);
+    };
+    const setup = { table, stopwatch: statistics.observer, now: world.clock.wall(), requests };
     if (!settings.raftWitness) world.background.request(new WarmUp(setup));
   });
 }

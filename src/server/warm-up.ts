@@ -36,12 +36,16 @@ const COMMANDS: readonly ((round: number) => string)[] = [
 /** By then V8 has made machine code of these paths, and has optimized their tightest loops. */
 const ROUNDS = 48;
 const ROUNDS_PER_CHECKSUM = 12;
+/** After so many real requests it stops: they warm the code as well, and need the CPU. */
+const MAX_REQUESTS = 128;
 
 interface WarmUpSetup {
   readonly table: CommandTable;
   /** None of the commands uses it, so the server's statistics do not count them. */
   readonly stopwatch: Stopwatch;
   readonly now: UnixMs;
+  /** Counts the commands and log entries that the server has received since its start. */
+  readonly requests: () => number;
 }
 
 /**
@@ -55,9 +59,11 @@ export class WarmUp implements BackgroundTask {
   readonly #context: ApplyContext;
   readonly #args: Args = new Args();
   readonly #replies: ReplyWriter = new ReplyWriter();
+  readonly #requests: () => number;
   #steps = 0;
 
-  constructor({ table, stopwatch, now }: WarmUpSetup) {
+  constructor({ table, stopwatch, now, requests }: WarmUpSetup) {
+    this.#requests = requests;
     this.#table = table;
     this.keyspace.raiseLevel(FOURTH_LEVEL);
     this.#context = new ApplyContext(this.keyspace, stopwatch, () => {});
@@ -70,6 +76,7 @@ export class WarmUp implements BackgroundTask {
   }
 
   run(slice: Slice): boolean {
+    if (this.#requests() > MAX_REQUESTS) return false;
     do {
       const round = Math.floor(this.#steps / COMMANDS.length);
       const command = COMMANDS[this.#steps++ % COMMANDS.length];

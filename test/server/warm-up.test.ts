@@ -3,12 +3,24 @@ import { typeName } from '../../src/keyspace/value.ts';
 import { WarmUp } from '../../src/server/warm-up.ts';
 import { formed, send } from '../support/sent.ts';
 
+function warmUpOf({ table, statistics, world }, requests) {
+  return new WarmUp({ table, stopwatch: statistics.observer, now: world.clock.wall(), requests });
+}
+
+t.test('the warm-up gives way to real traffic', async (t) => {
+  let requests = 20;
+  const warmUp = warmUpOf(formed(1, 1).leader.server, () => requests);
+  t.ok(warmUp.run({ hasTime: false }));
+  requests = 500;
+  t.notOk(warmUp.run({ hasTime: true }));
+  t.equal(warmUp.keyspace.size, 1);
+});
+
 t.test(
   'the warm-up writes every common type, ends, and leaves no trace in the server',
   async (t) => {
     const { cluster, leader, simulation } = formed(1, 1);
-    const { table, statistics, world } = leader.server;
-    const warmUp = new WarmUp({ table, stopwatch: statistics.observer, now: world.clock.wall() });
+    const warmUp = warmUpOf(leader.server, () => 0);
     let slices = 1;
     while (warmUp.run({ hasTime: false })) slices++;
     t.ok(slices > 100 && slices < 2000);
