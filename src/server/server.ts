@@ -447,6 +447,8 @@ export class Server
     let count = this.waiting.count('leader', 'slot-map', 'backpressure');
     for (const { session } of this.clients.all()) {
       if (!this.#shutdown.isAskedBy(session)) count += session.unanswered;
+      // The rest of its pipeline runs in the next turn.
+      if (session.hasHungUp && session.share.isSpent) count++;
     }
     for (const session of this.relayed) count += session.unanswered;
     return count;
