@@ -4,7 +4,7 @@ import type { Replica } from '../../replica/replica.ts';
 import type { Shared } from '../node/shared.ts';
 import { BacklogTarget } from '../session/flow/backlog-target.ts';
 import { MIN_WINDOW, type Scheduler } from '../session/flow/share.ts';
-import type { Session } from '../session/session.ts';
+import type { PendingReply, Session } from '../session/session.ts';
 
 /** Storing and sending an entry counts a microsecond for so many bytes. */
 const ENTRY_BYTES_PER_MICROSECOND = 512;
@@ -12,8 +12,10 @@ const ENTRY_BYTES_PER_MICROSECOND = 512;
 const PERIOD = 100_000;
 /** A turn is divided into at most so many slices, since shorter ones would mostly cost system calls. */
 const MAX_SLICES = 8;
+/** The reads before a write may take as long as so many turns. Then one more round trip matters little. */
+const READ_TURNS = 5;
 
-type FairTurnsHost = Pick<Shared, 'world' | 'node' | 'events'>;
+type FairTurnsHost = Pick<Shared, 'world' | 'node' | 'events' | 'statistics'>;
 
 /** Divides each turn, and the backlog of entries, among the clients that send long pipelines. */
 export class FairTurns implements Scheduler<Session> {
@@ -68,6 +70,15 @@ export class FairTurns implements Scheduler<Session> {
     if (window > session.pending) this.#timeNextEntry(replica);
     return Math.min(window, LIMITS.unappliedCommands);
   }
+
+  /** Whether a write must wait for its client's reads, which its entry would otherwise run all at once. */
+  holdsWrite({ pending, isNode, replies, transport }: Session): boolean {
+    if (pending < 2 || isNode || transport.kind === 'own') return false;
+    return replies.lastReadsExceed(READ_TURNS * LIMITS.turnMicroseconds, this.#costOf);
+  }
+
+  readonly #costOf = ({ command }: PendingReply): number =>
+    this.#host.statistics.observer.expectedMicroseconds(command);
 
   /** Returns how many clients send long pipelines, including this one. */
   #count({ share }: Session): number {

@@ -46,6 +46,7 @@ export interface RouterHost {
   readonly replication: { readonly following: FollowingGate };
   readonly demotion: { readonly isInGrace: boolean };
   readonly backpressure: { readonly isOn: boolean; readonly wait: Wait };
+  readonly fairTurns: { holdsWrite(session: Session): boolean };
   readonly held: ElectionHold;
 }
 
@@ -109,6 +110,7 @@ export class Router {
     const { facts, backpressure, reads } = this.#host;
     // Another leader may still refuse commands of this session, which then must run here first.
     if (session.proxied?.isIdle === false) return EARLIER_COMMANDS;
+    if (!isRead && this.#host.fairTurns.holdsWrite(session)) return EARLIER_COMMANDS;
     if (!isRead) return backpressure.isOn && facts.logRefusal === null ? backpressure.wait : HERE;
     if (replica.raft.acceptsProposals || replica.space.isStuck) return HERE;
     const needsEntry = command.kind !== 'local' && reads.needsTime(command, args, session.db);

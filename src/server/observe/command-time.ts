@@ -7,6 +7,8 @@ import { Distribution } from './distribution.ts';
 /** So many calls are measured; then, of short ones, one in {@link ONE_IN}. */
 const FIRST_CALLS = 256;
 const ONE_IN = 64;
+/** This is assumed of a command that can be slow and has not run yet. */
+const UNKNOWN_MICROSECONDS = 250;
 
 /** What is known about the calls of one command. */
 export class CommandTime {
@@ -63,6 +65,12 @@ export class CommandTime {
   /** Microseconds of all calls. */
   get total(): number {
     return this.#microseconds + this.#last * this.#unmeasured;
+  }
+
+  /** The microseconds that the next call will probably take. */
+  get expected(): number {
+    if (this.isFast) return 1;
+    return this.calls === 0 ? UNKNOWN_MICROSECONDS : this.total / this.calls;
   }
 
   /** Null: there is none. */

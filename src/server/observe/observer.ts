@@ -123,6 +123,10 @@ export class Observer implements Stopwatch, LocalObserver {
     return time;
   }
 
+  expectedMicroseconds(command: Runnable): number {
+    return this.#of(command).expected;
+  }
+
   /** A dataset command has arrived: notes what will be needed when it runs, here or at the leader. */
   prepare(pending: Caller, args: Args): void {
     const { session, command } = pending;

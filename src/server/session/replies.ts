@@ -128,6 +128,10 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
     return this.#queue.hasOwnBefore(pending);
   }
 
+  lastReadsExceed(limit: number, costOf: (read: Pending) => number): boolean {
+    return this.hasWaitingRead && this.#queue.lastReadsExceed(limit, costOf);
+  }
+
   waitingReads(): Pending[] {
     return this.#queue.reads();
   }

@@ -1,6 +1,9 @@
 import { Queue } from '../../base/queue.ts';
 import { REPLY_OF_READ, REPLY_OF_WRITE } from './reply-state.ts';
 
+/** The search for reads before a write passes at most so many other commands. */
+const MAX_PLACES_BETWEEN = 1024;
+
 interface Place {
   order: number;
   readonly state: number;
@@ -46,6 +49,18 @@ export class ReplyQueue<T extends Place> {
       if (place.state === REPLY_OF_READ) return place;
     }
     return undefined;
+  }
+
+  /** Whether the waiting reads behind the last write cost more than `limit` together. */
+  lastReadsExceed(limit: number, costOf: (read: T) => number): boolean {
+    let cost = 0;
+    for (let i = this.length - 1; i >= 0 && cost <= limit; i--) {
+      const place = this.#queue.at(i);
+      if (place.state === REPLY_OF_WRITE) break;
+      // Other places count too, so that a series of refused writes does not search the queue again and again.
+      cost += isRead(place) ? costOf(place) : limit / MAX_PLACES_BETWEEN;
+    }
+    return cost > limit;
   }
 
   reads(): T[] {

@@ -43,13 +43,20 @@ const LOADS = [
   { name: 'transactions', commands: [['MULTI'], INCR, ['EXEC']], costly: 'incr', times: 1000 },
   { name: 'scripts', commands: [SCRIPT], costly: 'eval', times: 500 },
   { name: 'reads', commands: [['KEYS', '*']], costly: 'keys', times: 100 },
+  {
+    name: 'reads before a write',
+    commands: [...new Array(100).fill(['KEYS', '*']), ['PING'], INCR],
+    costly: 'keys',
+    times: 1,
+  },
 ];
 
 for (const { name, commands, costly, times } of LOADS) {
   for (const node of [A, B]) {
     t.test(`others pass 200 ms of ${name} at the ${node === A ? 'leader' : 'proxy'}`, async (t) => {
       const cluster = new DistantCluster(ZONES);
-      charge(cluster, costly, 200 / times);
+      const calls = times * commands.filter(([word]) => word === costly.toUpperCase()).length;
+      charge(cluster, costly, 200 / calls);
       const others = [cluster.load(A, 1, ['GET', 'k']), cluster.load(A, 1, ['SET', 'k', 'v'])];
       const [took] = pipe(cluster, [node], commands, times);
       const longest = Math.max(...others.flat());
