@@ -13,6 +13,12 @@ const SLICE_MICROSECONDS = 1000;
  * Otherwise long turns would admit more entries than they apply.
  */
 const MAX_SLICE_MICROSECONDS = 4000;
+/**
+ * If plain entries take this long, the code is cold, and a turn costs every node about a millisecond. Short
+ * slices would then let the backlog grow, so they are longer.
+ */
+const COLD_ENTRY_MICROSECONDS = 45;
+const COLD_SLICE_MICROSECONDS = 25_000;
 /** A slice of few entries may take this much longer. With cold code, a turn costs as much as ten of them. */
 const GRACE_MICROSECONDS = 4000;
 /** The cost of an entry is averaged over about so many, from slices of at least so many. */
@@ -75,7 +81,9 @@ export class ApplyLoop {
     const before = this.#applier.applied;
     const started = clock.microseconds();
     const owed = Math.min(2 * (started - this.#interruptedAt), MAX_SLICE_MICROSECONDS);
-    this.#sliceEnd = started + Math.max(SLICE_MICROSECONDS, owed);
+    const isCold = this.entryMicroseconds > COLD_ENTRY_MICROSECONDS;
+    this.#sliceEnd =
+      started + (isCold ? COLD_SLICE_MICROSECONDS : Math.max(SLICE_MICROSECONDS, owed));
     this.#applier.apply(commit, this.#sliceIsOver);
     const ended = clock.microseconds();
     this.#events.timings?.applied(ended - started);

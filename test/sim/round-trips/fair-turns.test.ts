@@ -91,6 +91,16 @@ t.test('a node reads its sockets between costly entries', async (t) => {
   t.ok(Math.max(...waits) < 65, `the longest wait is ${Math.max(...waits)} ms`);
 });
 
+t.test('slow plain entries are applied in batches, not in ever smaller slices', async (t) => {
+  const cluster = new DistantCluster(ZONES);
+  charge(cluster, 'incr', 0.1);
+  const { server } = cluster.node(A);
+  const ends = new Set<number>();
+  server.events.turnEnded.add(({ applied }) => void ends.add(applied));
+  pipe(cluster, new Array(100).fill(A), [INCR], 16);
+  t.ok(ends.size <= 16, `1,600 entries take ${ends.size} turns`);
+});
+
 t.test('all that has arrived runs although its client has closed', async (t) => {
   const cluster = new DistantCluster(ZONES);
   charge(cluster, 'incr', 0.04);
