@@ -28,7 +28,7 @@ export const USUAL_FLAGS: CompilerFlags = { inlining: 920, budget: 67_584, check
 export const SERVER_FLAGS: CompilerFlags = {
   ...USUAL_FLAGS,
   alwaysInlined: 70,
-  budget: 90_000,
+  budget: 130_000,
   small: 0,
   bytesPerCheck: 5000,
   calls: 15_000,
