@@ -80,8 +80,10 @@ async function startAndFailover(subjects: readonly Subject[]): Promise<void> {
   );
   const firsts = results.map((rounds) => rounds.map(({ first }) => first));
   for (const [i, { name }] of subjects.entries()) {
+    // Node.js 20 lacks Maglev, the compiler that makes new code fast early.
+    const bar = name.endsWith('Node 20') ? 30 : 10;
     if (peers.length > 0)
-      compare(`first ${TIME} s, ${name}`, 10, firsts[i], firsts[subjects.length]);
+      compare(`first ${TIME} s, ${name}`, bar, firsts[i], firsts[subjects.length]);
     const ratios = results[i].flatMap(({ failover }) => failover ?? []);
     if (ratios.length > 0) conclude(BESIDE_BEFORE, `failover, ${name}`, 3, ratios);
   }
