@@ -98,7 +98,7 @@ t.test('slow plain entries are applied in batches, not in ever smaller slices', 
   const ends = new Set<number>();
   server.events.turnEnded.add(({ applied }) => void ends.add(applied));
   pipe(cluster, new Array(100).fill(A), [INCR], 16);
-  t.ok(ends.size <= 16, `1,600 entries take ${ends.size} turns`);
+  t.ok(ends.size <= 12, `1,600 entries take ${ends.size} turns`);
 });
 
 t.test('all that has arrived runs although its client has closed', async (t) => {
