@@ -12,6 +12,8 @@ import { AdminError } from '../tools.ts';
 import type { Nodes } from './nodes.ts';
 
 const GROUP_DIGITS = 32;
+/** For how long a survey waits for its first server to finish starting. */
+const SEED_START_MS = 5000;
 
 export interface RunningMove {
   readonly target: string;
@@ -34,6 +36,8 @@ export interface SlotFacts {
   readonly joinFailure?: string | null;
   /** It is sharded, but has not applied its slot map since its start. Absent in 0.2. */
   readonly isAwaited?: boolean;
+  /** Its slot map may be an old one, or that of the cluster that it was copied from. Absent in 0.3. */
+  readonly isReplayingAlone?: boolean;
   /** When it is removed from its group, it goes on as an empty server. Absent in 0.2. */
   readonly restartsEmpty?: boolean;
   readonly status: NodeStatus;
@@ -113,6 +117,10 @@ export async function askServer(nodes: Nodes, address: string): Promise<Server> 
     throw new Starting(
       `${address} ${log.storage?.state === 'stalled' ? STALLED_REPAIR : `is ${raft.state}`}`,
     );
+  if (facts.isReplayingAlone === true) {
+    const obstacles = alarms?.map(({ text }) => `, and ${text}`) ?? [];
+    throw new Starting(`${address} is replaying its log${obstacles.join('')}`);
+  }
   return {
     ...facts,
     address,
@@ -186,7 +194,7 @@ async function askGroup(
 
 /** The cluster that the node at `seed` knows, from the answers of all its nodes. */
 export async function survey(nodes: Nodes, seed: string): Promise<Cluster> {
-  const first = await askServer(nodes, seed);
+  const first = await nodes.started(() => askServer(nodes, seed), SEED_START_MS);
   const records = first.state?.groups ?? [];
   if (first.group === null && !records.some(({ status }) => status === 'active'))
     throw new AdminError(`${seed} belongs to no cluster: see balsa-admin cluster --help`);

@@ -253,6 +253,7 @@ export class Groups implements LocalGroups {
       suggestions: this.suggestions.list(),
       ...(replica === null && { joinFailure }),
       isAwaited: this.isAwaited,
+      isReplayingAlone: this.store.isReplayingAlone,
       restartsEmpty: this.#host.restartsEmpty,
       status: this.#host.status.read(),
     });

@@ -104,6 +104,18 @@ export class SlotStore {
     return this.#isMember && this.view === null;
   }
 
+  /**
+   * This node is its group's only member, and has yet to reach the present. If it was restored or recovered,
+   * the map that it has meanwhile leads to the original cluster.
+   */
+  get isReplayingAlone(): boolean {
+    const { replica } = this.#host.node;
+    if (replica?.raft.configuration.members.length !== 1) return false;
+    if (replica.member(replica.self) === undefined) return false;
+    const { slots } = replica.keyspace;
+    return !this.#hasCaughtUp || (slots !== null && slots.state.cluster !== replica.clusterId);
+  }
+
   /** The map is about to change: this node is joining a group, or has yet to apply entries of its log. */
   get isBehind(): boolean {
     const { replica } = this.#host.node;

@@ -63,7 +63,7 @@ export const SLOT_FACTS: Schema = object(
     placement: PLACEMENT,
     suggestions: list({ ...object({ samples: NUMBER }), ...SCOPE }),
     joinFailure: nullable(STRING),
-    ...fields(FLAG, 'isAwaited restartsEmpty'),
+    ...fields(FLAG, 'isAwaited isReplayingAlone restartsEmpty'),
   },
 );
 

@@ -40,13 +40,16 @@ t.test('the steps in the refusal make it a cluster of its own', async (t) => {
   const recovered = [copyOfA, copiesOfB[0]];
   for (const copy of staging.nodes) {
     const dir = `${copy.dir}-new`;
-    copy.words = [...copy.words, '--dir', dir];
+    // While a copy replays its log, it has the addresses of the original. The tool must not follow them.
+    const delay = copy === copyOfA ? '100000' : '0';
+    copy.words = [...copy.words, '--dir', dir, '--raft.log-delay-apply', delay];
     const words = ['recover', '--from', copy.dir, '--dir', dir, '--addr', at(copy), '--yes'];
     if (recovered.includes(copy)) t.match(await admin(words), { status: 0 });
     else mkdirSync(dir);
   }
   await Promise.all(staging.nodes.map((copy) => copy.start()));
-  t.match(await admin(['cluster', 'create', ...recovered.map(at)]), { status: 0 });
+  t.match(await admin(['cluster', 'create', ...recovered.map(at)]), { status: 0, error: /^$/ });
+  await copyOfA.call('RAFT.CONFIG', 'SET', 'log-delay-apply', '0');
   for (const seed of [a, copyOfA]) {
     await eventually('four healthy nodes', async () => {
       const { status, out } = await admin(['cluster', 'status', at(seed)]);
