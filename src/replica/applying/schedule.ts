@@ -5,7 +5,7 @@ import type { SlowStart } from './slow-start.ts';
 
 /** So many entries share the cost of a turn that applies some. */
 const BATCH_ENTRIES = 32;
-/** No more than these wait for the end of a sync. */
+/** No more than these wait for a better moment. */
 const MAX_DEFERRED = 256;
 
 interface ScheduleSetup {
@@ -44,11 +44,12 @@ export class ApplySchedule {
   }
 
   /**
-   * While entries stream in, the leader waits for their acknowledgement, so applying comes after that, in
-   * batches. The answer to a heartbeat promises more: a change of users counts as known with it.
+   * While entries stream in, they are applied in batches. Warm code does that during a sync, when all nodes
+   * are idle. Cold code would delay the acknowledgement, so it runs after that. The answer to a heartbeat
+   * promises more: a change of users counts as known with it.
    */
   #defers(applied: LogIndex): boolean {
-    const { raft, received } = this.#setup;
+    const { raft, received, slowStart } = this.#setup;
     const { last, durable } = raft;
     const heartbeats = received.appends - received.appendsWithEntries;
     const isStreaming =
@@ -57,6 +58,8 @@ export class ApplySchedule {
     this.#durable = durable;
     this.#heartbeats = heartbeats;
     if (!isStreaming || raft.awaitsCommits) return false;
-    return raft.commit - applied < (durable < last ? MAX_DEFERRED : BATCH_ENTRIES);
+    const isSyncing = durable < last;
+    const isGoodMoment = slowStart.isOver ? isSyncing : !isSyncing;
+    return raft.commit - applied < (isGoodMoment ? BATCH_ENTRIES : MAX_DEFERRED);
   }
 }
