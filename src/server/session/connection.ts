@@ -183,7 +183,7 @@ export class Connection implements Transport, SocketEvents {
 
   #process(): void {
     const { session } = this;
-    const mark = this.#host.world.meter?.begin();
+    const mark = this.#host.world.meter?.beginInput(this.#parser.buffered);
     session.repeatable = null;
     // It may have logged in since, if the directory was asked.
     this.#followLogin();

@@ -7,6 +7,9 @@ const SAMPLE_MS = 10;
 /** Most of a new connection's cost is in native code. It explains at most this much unreported time. */
 const CONNECTION_MS = { accepted: 0.5, secured: 5 } as const;
 
+/** Timing a short input would add a fortieth to its cost. Instead it explains this much unreported time. */
+const SHORT_INPUT = { bytes: 512, milliseconds: 0.1 } as const;
+
 /** Milliseconds since the thread began. The last two are 0 where the system does not tell. */
 export interface ThreadTimes {
   readonly idle: number;
@@ -41,6 +44,7 @@ export class TurnMeter {
   #slowestCommand = '';
   #slowestTime = 0;
   #connecting = 0;
+  #shortInputs = 0;
   #sample: ThreadTimes = { idle: 0, running: 0, waitingForCpu: 0 };
   #sampledAt: number = Number.POSITIVE_INFINITY;
   #turnEndedAt: number = Number.POSITIVE_INFINITY;
@@ -65,6 +69,13 @@ export class TurnMeter {
   /** Work begins. Returns the mark for {@link end}, which leaves out the work that is reported in between. */
   begin(): number {
     return this.#probe.now() - this.#counted;
+  }
+
+  /** Like {@link begin}, for so many bytes of a client's requests. A short input is only counted. */
+  beginInput(bytes: number): number | undefined {
+    if (bytes > SHORT_INPUT.bytes) return this.begin();
+    this.#shortInputs++;
+    return undefined;
   }
 
   end(cause: DelayCause, mark: number | undefined): void {
@@ -156,7 +167,12 @@ export class TurnMeter {
     const all = [...this.#work].map(([cause, { spent }]) => [cause, spent] as const);
     const unnamed = all.reduce((left, [, spent]) => left - spent, busy);
     const connecting = Math.min(unnamed, this.#connecting);
-    all.push(['connections', connecting], ['other', unnamed - connecting]);
+    const reading = Math.min(unnamed - connecting, this.#shortInputs * SHORT_INPUT.milliseconds);
+    all.push(
+      ['clients', reading + (this.#work.get('clients')?.spent ?? 0)],
+      ['connections', connecting],
+      ['other', unnamed - connecting - reading],
+    );
     return all.reduce((most, one) => (one[1] > most[1] ? one : most));
   }
 
@@ -166,6 +182,7 @@ export class TurnMeter {
     this.#slowestCommand = '';
     this.#slowestTime = 0;
     this.#connecting = 0;
+    this.#shortInputs = 0;
     for (const work of this.#work.values()) work.spent = 0;
   }
 }

@@ -96,6 +96,23 @@ t.test('many new connections explain unreported time, but one does not', async (
   }
 });
 
+t.test('a long input is timed, and short ones are blamed only if they are many', async (t) => {
+  const thread = new Thread();
+  for (const [count, bytes, expected] of [
+    [1, 10_000, 'clients 40'],
+    [1280, 30, 'clients 40'],
+    [1, 30, 'other 40'],
+  ]) {
+    for (let i = 0; i < count; i++) {
+      const mark = thread.meter.beginInput(bytes);
+      thread.pass(40 / count, 'running');
+      thread.meter.end('clients', mark);
+    }
+    thread.meter.requestEnd();
+    t.same(thread.poll(), [expected]);
+  }
+});
+
 t.test('short turns do not add up, and few of them are sampled', async (t) => {
   const thread = new Thread();
   const found = Array.from({ length: 1000 }, () => {
