@@ -18,31 +18,40 @@ interface CompilerFlags {
   readonly calls?: number;
 }
 
+const NODE_VERSION: number = Number.parseInt(process.versions.node, 10);
+/** A command passes dozens of small checks, whose calls would cost more than their work. */
+const DEEP_INLINING = 3000;
+
 /** V8's defaults. Cached code is made with them. */
 export const USUAL_FLAGS: CompilerFlags = { inlining: 920, budget: 67_584, checks: 3, small: 81 };
 /**
  * Node.js 20 would optimize hundreds of tiny functions before the large ones that inline them. With these
  * flags, whatever runs most comes first. Maglev's code is fast enough to let its slow successor wait.
- * Inlining more than the small checks would double the time until the code is fast.
+ * Without Maglev, deep inlining would double the time until the code is fast.
  */
 export const SERVER_FLAGS: CompilerFlags = {
   ...USUAL_FLAGS,
+  inlining: NODE_VERSION >= 24 ? DEEP_INLINING : USUAL_FLAGS.inlining,
   alwaysInlined: 70,
   budget: 130_000,
   small: 0,
   bytesPerCheck: 5000,
   calls: 15_000,
 };
-/** Once the commands are fast, Node.js 20 has time for what runs only once for each batch of them. */
-export const WARM_FLAGS: CompilerFlags = { ...SERVER_FLAGS, budget: 16_000 };
+/** Once the commands are fast, V8 has time for what runs only once for each batch of them. */
+export const WARM_FLAGS: CompilerFlags = {
+  ...SERVER_FLAGS,
+  inlining: DEEP_INLINING,
+  budget: 16_000,
+  calls: 3000,
+};
 
 export function setCompilerFlags(flags: CompilerFlags): void {
   const { inlining, budget, checks, small, bytesPerCheck = 150, calls = 3000 } = flags;
-  const version = Number.parseInt(process.versions.node, 10);
   setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${inlining}`);
   setFlagsFromString(`--max-inlined-bytecode-size-small=${flags.alwaysInlined ?? 27}`);
-  if (version >= 24) setFlagsFromString(`--invocation-count-for-turbofan=${calls}`);
-  if (version !== 20) return;
+  if (NODE_VERSION >= 24) setFlagsFromString(`--invocation-count-for-turbofan=${calls}`);
+  if (NODE_VERSION !== 20) return;
   setFlagsFromString(`--interrupt-budget=${budget}`);
   setFlagsFromString(`--ticks-before-optimization=${checks}`);
   setFlagsFromString(`--max-bytecode-size-for-early-opt=${small}`);
