@@ -10,7 +10,15 @@ import { onLeader } from './leaders.ts';
 import { ACT_MS, type Nodes } from './nodes.ts';
 import { placeServers, splitSlots } from './plans.ts';
 import { witnessesOf } from './problems.ts';
-import { askServer, type Group, type Member, type Server, serversOf, shortId } from './survey.ts';
+import {
+  askServer,
+  type Group,
+  type Member,
+  requireReplayed,
+  type Server,
+  serversOf,
+  shortId,
+} from './survey.ts';
 
 /** A group as it is to be. */
 export interface Team {
@@ -25,7 +33,12 @@ export interface Team {
 
 /** Asks the servers given. Waits for one that loads; rejects if one is down, or is named twice. */
 export async function askGiven(nodes: Nodes, addresses: readonly string[]): Promise<Server[]> {
-  const ask = (address: string): Promise<Server> => nodes.started(() => askServer(nodes, address));
+  const ask = (address: string): Promise<Server> =>
+    nodes.started(async () => {
+      const server = await askServer(nodes, address);
+      requireReplayed(address, server);
+      return server;
+    });
   const servers = await Promise.all(addresses.map(ask));
   nodes.tools.progress('');
   for (const server of servers) {

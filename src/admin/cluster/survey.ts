@@ -108,6 +108,12 @@ export async function slotFacts(nodes: Nodes, address: string): Promise<SlotFact
   throw new AdminError(`${address} is no balsa server that can shard, or is a witness: ${why}`);
 }
 
+export function requireReplayed(address: string, { isReplayingAlone, status }: SlotFacts): void {
+  if (isReplayingAlone !== true) return;
+  const obstacles = status.alarms?.map(({ text }) => `, and ${text}`) ?? [];
+  throw new Starting(`${address} is replaying its log${obstacles.join('')}`);
+}
+
 export async function askServer(nodes: Nodes, address: string): Promise<Server> {
   const facts = await slotFacts(nodes, address);
   const { raft, server, databases, log, alarms } = facts.status;
@@ -117,10 +123,9 @@ export async function askServer(nodes: Nodes, address: string): Promise<Server> 
     throw new Starting(
       `${address} ${log.storage?.state === 'stalled' ? STALLED_REPAIR : `is ${raft.state}`}`,
     );
-  if (facts.isReplayingAlone === true) {
-    const obstacles = alarms?.map(({ text }) => `, and ${text}`) ?? [];
-    throw new Starting(`${address} is replaying its log${obstacles.join('')}`);
-  }
+  // That map leads to the cluster that this server was copied from.
+  if (facts.state !== null && facts.state.cluster !== raft.clusterId)
+    requireReplayed(address, facts);
   return {
     ...facts,
     address,

@@ -60,3 +60,15 @@ t.test('the steps in the refusal make it a cluster of its own', async (t) => {
   t.equal(await sayPlainly(copyOfA, 'FLUSHALL'), 'OK');
   t.same([await sayPlainly(copyOfA, 'DBSIZE'), await sayPlainly(a, 'DBSIZE')], ['0', '3']);
 });
+
+t.test('a lone node that replays its own log still shows its status', async (t) => {
+  const cluster = await RealCluster.start(1);
+  t.teardown(() => cluster.stop());
+  const [node] = cluster.nodes;
+  for (let i = 0; i < 100; i++) await node.call('INCR', 'n');
+  await node.stop('SIGKILL');
+  node.words = [...node.words, '--raft.log-delay-apply', '500000'];
+  await node.start();
+  await eventually('its election', async () => /becomes leader/.test(node.log) || undefined);
+  t.match(await admin(['cluster', 'status', at(node)]), { out: /not ready/, error: /^$/ });
+});
