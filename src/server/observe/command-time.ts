@@ -9,6 +9,8 @@ const FIRST_CALLS = 256;
 const ONE_IN = 64;
 /** This is assumed of a command that can be slow and has not run yet. */
 const UNKNOWN_MICROSECONDS = 250;
+/** The recent time of a command is averaged over about so many calls. */
+const RECENT_CALLS = 32;
 
 /** What is known about the calls of one command. */
 export class CommandTime {
@@ -28,6 +30,7 @@ export class CommandTime {
   /** Calls since the last one that was measured, and how long that took. */
   #unmeasured = 0;
   #last = 0;
+  #recent = 0;
 
   constructor(command: DataCommand | LocalCommand) {
     this.isExec = isExec(command.name) || isPart(command.name);
@@ -48,6 +51,7 @@ export class CommandTime {
 
   measured(microseconds: number, isDistributed: boolean): void {
     this.#last = microseconds;
+    this.#recent += (microseconds - this.#recent) / RECENT_CALLS;
     this.#unmeasured++;
     this.#settle(isDistributed);
   }
@@ -70,7 +74,9 @@ export class CommandTime {
   /** The microseconds that the next call will probably take. */
   get expected(): number {
     if (this.isFast) return 1;
-    return this.calls === 0 ? UNKNOWN_MICROSECONDS : this.total / this.calls;
+    return this.calls === 0
+      ? UNKNOWN_MICROSECONDS
+      : Math.max(this.total / this.calls, this.#recent);
   }
 
   /** Null: there is none. */
