@@ -145,3 +145,20 @@ t.test('a rolling restart goes unnoticed by ioredis Cluster', async (t) => {
     t.equal(Number(await client.get(`rolling:${i}`)), count, 'no increment ran twice');
   }
 });
+
+t.test('a shutdown that cuts commands short says so', async (t) => {
+  const lone = await RealCluster.start(1, ['--shutdown-timeout', '1']);
+  t.teardown(() => lone.stop());
+  const [node] = lone.nodes;
+  await node.call('SET', 'k', '1');
+  await node.call('RAFT.CONFIG', 'SET', 'log-disable-apply', 'yes');
+  const client = await node.client();
+  t.teardown(() => client.close());
+  client.call('INCR', 'k').catch(() => {});
+  await eventually(
+    'the write to arrive',
+    async () => /cmd=incr/.test(String(await node.call('CLIENT', 'LIST'))) || undefined,
+  );
+  t.equal(await node.stop(), 0);
+  t.match(node.log, /with unanswered commands.*raise shutdown-timeout/);
+});

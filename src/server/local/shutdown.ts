@@ -102,8 +102,13 @@ export class Shutdown {
   }
 
   #timedOut(): void {
-    const { node, logger } = this.#server;
+    const { node, logger, settings, unanswered } = this.#server;
     if (node.replica?.storage.isOnlyCopy !== true) {
+      if (unanswered > 0)
+        logger.warning(
+          `Stopping after ${settings.shutdownTimeout} seconds with unanswered commands, which may not run. ` +
+            'To give them more time, raise shutdown-timeout',
+        );
       this.finish(false);
       return;
     }
