@@ -88,15 +88,14 @@ export class Nodes {
     return Client.open(this.login, endpoint, ASK_MS);
   }
 
-  /** Repeats `ask` for as long as its server is starting, up to the limit. */
-  async started<T>(ask: () => Promise<T>, limitMs: number = Number.POSITIVE_INFINITY): Promise<T> {
-    const end = this.now + limitMs;
+  /** Repeats `ask` for as long as its server is starting. */
+  async started<T>(ask: () => Promise<T>): Promise<T> {
     for (let warnAt = this.now + ACT_MS; ; await this.pause()) {
       try {
         return await ask();
       } catch (error) {
-        if (!(error instanceof Starting) || this.now >= end) throw error;
-        if (limitMs > ACT_MS) this.tools.progress(error.message);
+        if (!(error instanceof Starting)) throw error;
+        this.tools.progress(error.message);
         if (this.now < warnAt) continue;
         warnAt = Number.POSITIVE_INFINITY;
         this.tools.error(`balsa-admin: WARNING: still waiting, because ${error.message}`);

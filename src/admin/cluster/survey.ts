@@ -12,8 +12,6 @@ import { AdminError } from '../tools.ts';
 import type { Nodes } from './nodes.ts';
 
 const GROUP_DIGITS = 32;
-/** For how long a survey waits for its first server to finish starting. */
-const SEED_START_MS = 5000;
 
 export interface RunningMove {
   readonly target: string;
@@ -199,7 +197,7 @@ async function askGroup(
 
 /** The cluster that the node at `seed` knows, from the answers of all its nodes. */
 export async function survey(nodes: Nodes, seed: string): Promise<Cluster> {
-  const first = await nodes.started(() => askServer(nodes, seed), SEED_START_MS);
+  const first = await askServer(nodes, seed);
   const records = first.state?.groups ?? [];
   if (first.group === null && !records.some(({ status }) => status === 'active'))
     throw new AdminError(`${seed} belongs to no cluster: see balsa-admin cluster --help`);
