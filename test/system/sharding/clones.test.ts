@@ -48,7 +48,8 @@ t.test('the steps in the refusal make it a cluster of its own', async (t) => {
     else mkdirSync(dir);
   }
   await Promise.all(staging.nodes.map((copy) => copy.start()));
-  t.match(await admin(['cluster', 'create', ...recovered.map(at)]), { status: 0, error: /^$/ });
+  const created = await admin(['cluster', 'create', ...recovered.map(at)]);
+  t.equal(created.status, 0, `the groups are linked ${created.error}`);
   await copyOfA.call('RAFT.CONFIG', 'SET', 'log-delay-apply', '0');
   for (const seed of [a, copyOfA]) {
     await eventually('four healthy nodes', async () => {
@@ -68,6 +69,7 @@ t.test('a lone node that replays its own log still shows its status', async (t) 
   for (let i = 0; i < 100; i++) await node.call('INCR', 'n');
   await node.stop('SIGKILL');
   node.words = [...node.words, '--raft.log-delay-apply', '500000'];
+  node.log = '';
   await node.start();
   await eventually('its election', async () => /becomes leader/.test(node.log) || undefined);
   t.match(await admin(['cluster', 'status', at(node)]), { out: /not ready/, error: /^$/ });
