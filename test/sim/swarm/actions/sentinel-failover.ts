@@ -15,7 +15,9 @@ const SETTINGS = { 'raft.max-feature-level': '0', 'cluster-enabled': 'no', maxme
 
 async function startLone(run: Run): Promise<Node> {
   const masterauth = run.scenario.settings['requirepass'] ?? '';
-  const node = run.addNode({ ...SETTINGS, masterauth }, 0);
+  // As in Redis, a replica must be told that its primary has only a TLS port.
+  const tls = run.scenario.settings['port'] === '0' ? { 'tls-replication': 'yes' } : {};
+  const node = run.addNode({ ...SETTINGS, ...tls, masterauth }, 0);
   node.isForeign = true;
   node.build = THIS_BUILD;
   node.boot();
