@@ -62,7 +62,7 @@ export function routeBySlot(
     if (session.transport.kind === 'socket') return held.forSlotMap(NO_USERS);
     // A restarted leader finds the users in its log, and enforces them from its next turn on.
     const isLacking = replica.servesReads && standingOf(replica.keyspace) !== 'complete';
-    return slot === NO_SLOT && isLacking ? { kind: 'refuse', reply: NO_USERS } : BOUNCE;
+    return slot === NO_SLOT && isLacking ? held.forSlotMap(NO_USERS) : BOUNCE;
   }
   if (slot === SEVERAL_SLOTS) {
     // The client's node coordinates it, once it has learned that the group is sharded.

@@ -1,8 +1,10 @@
 import t from 'tap';
 import { allStamps } from '../../../src/commands/definitions/stamps.ts';
 import { nodeProblems } from '../../../src/status/node-problems.ts';
+import { Simulation } from '../machine/sim-world.ts';
 import { pipeline } from '../scene.ts';
-import { sharded } from './sharded-cluster.ts';
+import { PlainClient, STANDALONE } from '../standalone/plain-client.ts';
+import { ShardedCluster, sharded } from './sharded-cluster.ts';
 
 const PROXY = ['--raft.follower-proxy', 'yes'];
 const SECRET = ['--raft.cluster-password', 'nodes'];
@@ -163,3 +165,34 @@ t.test(
     t.same(pipeline(s.groups[0], client, ['GET', 'b']), ['1']);
   },
 );
+
+t.test('commands on several groups wait for one that is about to get the users', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 1 }), STANDALONE);
+  for (const range of ['0 5460', '5461 10922', '10923 16383'])
+    s.must(s.start(1).node(0), 'CLUSTER', 'ADDSLOTSRANGE', ...range.split(' '));
+  const { network } = s.simulation;
+  const all = s.groups.flatMap(names);
+  for (const from of all)
+    for (const to of all)
+      if (from !== to) network.setLatency(from, to, { ...network.options.latency, minimum: 20 });
+  const commands = [
+    ['MSET', 'a', 1, 'b', 1, 'c', 1],
+    ['EXISTS', '{a}', '{b}', '{c}'],
+    ['KEYS', 'x'],
+  ];
+  const clients = s.nodes.map((node) => commands.map(() => new PlainClient(s.simulation, node)));
+  for (const group of s.groups) s.link(group);
+  const hasUsers = ({ server }) => server.groups.definitions.isComplete;
+  s.groups[0].until('one group has the users', () => s.nodes.some(hasUsers));
+  const first = clients[s.nodes.findIndex(hasUsers)];
+  const late = s.nodes.findLast((node) => !hasUsers(node));
+  // It takes half a second to append the users.
+  const { own } = late.server;
+  const run = own.run.bind(own);
+  own.run = (...args) => late.machine.world.timers.after(500, () => run(...args));
+  for (const [i, client] of first.entries()) client.send(...commands[i]);
+  t.same(
+    first.map((client) => client.next()),
+    ['OK', 0, []],
+  );
+});
