@@ -101,13 +101,19 @@ export class Returns {
     const [first] = this.#queue;
     if (this.#isRunning || first === undefined) return;
     this.#isRunning = true;
-    this.#host.own.run(first.args, (reply) => this.#answered(reply), { db: first.db });
+    // No client waits for it, so it may take as long as the outage does.
+    const onOverdue = (): void => {};
+    this.#host.own.run(first.args, (reply) => this.#answered(reply), { db: first.db, onOverdue });
   }
 
   #answered(error: Reply): void {
     const isUnknown = isError(error) && error.text.startsWith('TIMEOUT');
     // The key may have changed its type: then no client waits for these elements any more.
     const isOver = !isError(error) || isUnknown || error.text.startsWith('WRONGTYPE');
+    if (isUnknown)
+      this.#host.logger.warning(
+        `Elements popped for a disconnected client may not have been requeued: ${error.text}`,
+      );
     if (isOver) this.#queue.shift();
     this.#host.world.timers.after(isOver ? 0 : RETRY_DELAY, () => {
       this.#isRunning = false;

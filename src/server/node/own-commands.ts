@@ -38,10 +38,14 @@ export class OwnCommands {
   }
 
   /** `done` is never called at once or while an entry is applied, and not at all if this node stops first. */
-  run(words: Words | Args, done: (reply: Reply) => void, as: Partial<Identity> = {}): void {
+  run(
+    words: Words | Args,
+    done: (reply: Reply) => void,
+    { onOverdue, ...as }: Partial<Identity> & Pick<Receiver, 'onOverdue'> = {},
+  ): void {
     const session = this.borrow();
     const args = words instanceof Args ? words : Args.of(words);
-    session.dispatch(args, { ...THIS_NODE, ...as }, this.receiver(done, session));
+    session.dispatch(args, { ...THIS_NODE, ...as }, this.receiver(done, session, onOverdue));
     this.#host.touch();
   }
 
@@ -60,7 +64,7 @@ export class OwnCommands {
   }
 
   /** Passes a reply to `done` as {@link run} does, and gives `borrowed` back first. */
-  receiver(done: (reply: Reply) => void, borrowed?: OwnSession): Receiver {
+  receiver(done: (reply: Reply) => void, borrowed?: OwnSession, onOverdue?: () => void): Receiver {
     const receive = (encoded: Reply): Reply => {
       const reply = decoded(encoded);
       const deliver = (): void => {
@@ -70,7 +74,7 @@ export class OwnCommands {
       if (this.#arrived.push(deliver) === 1) this.#host.later(this.deliver);
       return NO_REPLY;
     };
-    return { receive };
+    return { receive, onOverdue };
   }
 
   /** Called as soon as neither an entry nor the proxy is in the middle of a step. */

@@ -163,3 +163,14 @@ export function queueOf(session: Session): ClientQueue {
 export function hasEffect({ command, isPatient }: PendingReply): boolean {
   return command.kind !== 'read' || isPatient || publishes(command);
 }
+
+/** Whether a command stays through any outage, because it may take an element or put one back. */
+export function awaitsOutcome({ isPatient, receiver }: PendingReply): boolean {
+  return isPatient || receiver?.onOverdue !== undefined;
+}
+
+/** Ends the wait of the client of such a command. What it turns out to have taken is then put back. */
+export function reportOverdue({ isPatient, receiver, session }: PendingReply): void {
+  if (isPatient && !session.gone) session.transport.close();
+  else receiver?.onOverdue?.();
+}

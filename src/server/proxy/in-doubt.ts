@@ -2,7 +2,7 @@ import { type LogIndex, NO_TERM, type Term } from '../../base/ids.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
-import type { ClientQueue, ProxiedCommand } from './client-queue.ts';
+import { awaitsOutcome, type ClientQueue, type ProxiedCommand } from './client-queue.ts';
 
 /**
  * What is to be done about a command whose reply did not come.
@@ -150,7 +150,8 @@ export class InDoubt {
     doubt.commands = [];
     for (const [i, command] of commands.entries()) {
       const verdict = verdicts[i] ?? 'unknown';
-      const mayChange = command.pending.isPatient && command.isTraced && command.fate !== 'unknown';
+      const mayChange =
+        awaitsOutcome(command.pending) && command.isTraced && command.fate !== 'unknown';
       if (verdict === 'blocked' || (mayChange && !isFenced)) doubt.commands.push(command);
       else this.#events.decided(command, verdict, doubt);
     }

@@ -2,7 +2,12 @@ import { assert } from '../../base/assert.ts';
 import { SequenceMap } from '../../base/sequence-map.ts';
 import { FRAME_PROXY_CLOSE, FRAME_PROXY_UNBLOCK } from '../../replica/links/frame.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
-import type { ClientQueue, Destination, ProxiedCommand } from './client-queue.ts';
+import {
+  awaitsOutcome,
+  type ClientQueue,
+  type Destination,
+  type ProxiedCommand,
+} from './client-queue.ts';
 import type { Verdict } from './in-doubt.ts';
 import { type ProxyReplyHead, UNBLOCK_WHYS, type UnblockWhy } from './protocol.ts';
 
@@ -61,13 +66,13 @@ export abstract class Link implements Destination {
     session.host.dirty(session);
   }
 
-  /** Returns the commands, other than blocking ones, that have been unanswered for `timeout` milliseconds. */
+  /** Returns the commands that may be given up, and have been unanswered for `timeout` milliseconds. */
   protected overdue(now: number, timeout: number): ProxiedCommand[] {
     const found: ProxiedCommand[] = [];
     if (now - timeout < this.#onlyBlockedBefore) return found;
     this.#onlyBlockedBefore = now;
     for (const command of this.unanswered.inOrder().values()) {
-      if (command.pending.isPatient) continue;
+      if (awaitsOutcome(command.pending)) continue;
       this.#onlyBlockedBefore = Math.min(this.#onlyBlockedBefore, command.sentAt);
       if (command.sentAt > now - timeout) break;
       found.push(command);

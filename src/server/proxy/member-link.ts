@@ -14,7 +14,7 @@ import { holdHasEnded } from '../node/hold-time.ts';
 import type { Shared } from '../node/shared.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import type { PendingReply, Session } from '../session/session.ts';
-import { type ClientQueue, ProxiedCommand } from './client-queue.ts';
+import { type ClientQueue, ProxiedCommand, reportOverdue } from './client-queue.ts';
 import { InDoubt } from './in-doubt.ts';
 import type { LeaderConnection } from './leader-connection.ts';
 import { LeaderLink } from './leader-link.ts';
@@ -51,7 +51,7 @@ export class MemberLink extends Link {
         command.waitsSince = node.replica?.leader === NO_NODE ? since : host.now();
         proxy.decided(this, command, verdict, error);
       },
-      expired: ({ pending }) => pending.session.transport.close(),
+      expired: ({ pending }) => reportOverdue(pending),
       changed: (queue) => proxy.advance(queue),
       holdHasEnded: (since) => this.holdHasEnded(since),
     });

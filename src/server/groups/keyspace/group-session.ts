@@ -18,7 +18,7 @@ export interface Step {
   readonly body: Buffer;
 }
 
-export interface GroupRequest extends Step {
+export interface GroupRequest extends Step, Pick<Receiver, 'onOverdue'> {
   /** Whose user, database, protocol and tracking count; null: it is this node's own. */
   readonly client: PendingReply | null;
   readonly asNode?: boolean;
@@ -74,7 +74,11 @@ export class GroupSessions {
       db,
       protocol,
     };
-    const receiver = own.receiver(done, given === undefined ? borrowed : undefined);
+    const receiver = own.receiver(
+      done,
+      given === undefined ? borrowed : undefined,
+      request.onOverdue,
+    );
     // Only a link tells the leader of a client's modes.
     const hasModes =
       client !== null && (client.session.tracking !== null || (observation & NO_TOUCH) !== 0);

@@ -32,7 +32,12 @@ import type { Timer } from '../../../world/world.ts';
 import { NO_REPLY_FROM_GROUP } from '../../errors.ts';
 import { groupHoldTime } from '../../node/hold-time.ts';
 import { peerSetup } from '../../node/peer-setup.ts';
-import { type ClientQueue, type ProxiedCommand, queueOf } from '../../proxy/client-queue.ts';
+import {
+  type ClientQueue,
+  type ProxiedCommand,
+  queueOf,
+  reportOverdue,
+} from '../../proxy/client-queue.ts';
 import { judge } from '../../proxy/in-doubt.ts';
 import { Link } from '../../proxy/link.ts';
 import { NEVER_SLOW, slowThreshold } from '../../proxy/observation.ts';
@@ -53,6 +58,7 @@ const MALFORMED = new ErrorReply('malformed greeting');
 
 export interface GroupLinkEvents {
   isOwnGroup(): boolean;
+  hasLeft(): boolean;
   ready(link: GroupLink): void;
   /** Any other frame. */
   frame(frame: Frame): void;
@@ -212,17 +218,23 @@ export class GroupLink extends Link {
   }
 
   #expire(now: number): void {
-    const { settings, proxy } = this.#host;
+    const { settings } = this.#host;
     // By then the leader would refuse it as late.
     const timeout = Math.max(groupHoldTime(settings), settings.raftProxyResponseTimeout);
-    for (const command of this.overdue(now, timeout)) {
-      proxy.decided(this, command, 'unknown', NO_REPLY_FROM_GROUP);
-      proxy.advance(command.queue);
-    }
+    for (const command of this.overdue(now, timeout)) this.#giveUp(command);
     if (this.isReady || now - this.readyAt < timeout) return;
     // A blocking command stays: it may have taken an element, which must be put back.
-    for (const { pending } of this.unanswered.inOrder().values())
-      if (pending.isPatient && !pending.session.gone) pending.session.transport.close();
+    // Only a group that has left the cluster will never tell.
+    const hasLeft = this.#events.hasLeft();
+    for (const command of this.unanswered.inOrder().values()) {
+      if (hasLeft) this.#giveUp(command);
+      else reportOverdue(command.pending);
+    }
+  }
+
+  #giveUp(command: ProxiedCommand): void {
+    this.#host.proxy.decided(this, command, 'unknown', NO_REPLY_FROM_GROUP);
+    this.#host.proxy.advance(command.queue);
   }
 
   /** Settles the unanswered commands. If `isComplete`, a write without an outcome has not run. */

@@ -36,6 +36,7 @@ export class GroupLinks {
     if (link === undefined) {
       link = new GroupLink(this.#host, this.#calls, group, {
         isOwnGroup: () => group === this.#store.lastView?.state.self,
+        hasLeft: () => this.#store.lastView?.group(group)?.status === 'forgotten',
         ready: (ready) => this.watcher?.ready(group, ready),
         frame: (frame) => this.watcher?.frame(group, frame),
         lost: (hasTracked) => this.watcher?.lost(group, hasTracked),
