@@ -38,17 +38,24 @@ interface Return {
  */
 export class Returns {
   readonly #host: ReturnsHost;
-  readonly #queue: Return[] = [];
-  #isRunning = false;
+  /** Each key has its own queue, whose head is running. So a group that is down delays no other. */
+  readonly #queues: Map<string, Return[]> = new Map();
+  #count = 0;
 
   constructor(host: ReturnsHost) {
     this.#host = host;
     host.events.memberTick.add(({ blocked }) => blocked.endGone());
+    host.events.closing.add(() => {
+      if (this.#count === 0) return;
+      host.logger.warning(
+        `Stopping before ${this.#count} pops of disconnected clients were undone. Check your queues for lost jobs`,
+      );
+    });
   }
 
   /** Elements that are not back yet. */
   get count(): number {
-    return this.#queue.length;
+    return this.#count;
   }
 
   /** `reply` is what the command of `pending` took. */
@@ -66,14 +73,19 @@ export class Returns {
       if (session.remote.isAbandoned) this.#requeue(pending, header, words);
       return;
     }
-    if (this.#queue.length >= MAX_RETURNS) {
+    if (this.#count >= MAX_RETURNS) {
       this.#host.logger.warning(
         `Dropped elements popped for a disconnected client: ${MAX_RETURNS} already await requeueing`,
       );
       return;
     }
-    this.#queue.push({ db, args: argsOf(encodeCommand(words)) });
-    this.#next();
+    const key = `${db} ${words[1]}`;
+    const queue = this.#queues.get(key) ?? [];
+    queue.push({ db, args: argsOf(encodeCommand(words)) });
+    this.#count++;
+    if (this.#queues.has(key)) return;
+    this.#queues.set(key, queue);
+    this.#next(key);
   }
 
   /**
@@ -97,28 +109,26 @@ export class Returns {
     });
   }
 
-  #next(): void {
-    const [first] = this.#queue;
-    if (this.#isRunning || first === undefined) return;
-    this.#isRunning = true;
-    // No client waits for it, so it may take as long as the outage does.
-    const onOverdue = (): void => {};
-    this.#host.own.run(first.args, (reply) => this.#answered(reply), { db: first.db, onOverdue });
+  #next(key: string): void {
+    const first = this.#queues.get(key)?.[0];
+    if (first === undefined) {
+      this.#queues.delete(key);
+      return;
+    }
+    // No client waits for it, so it may take as long as an outage does.
+    const options = { db: first.db, onOverdue: (): void => {} };
+    this.#host.own.run(first.args, (reply) => this.#answered(key, reply), options);
   }
 
-  #answered(error: Reply): void {
+  #answered(key: string, error: Reply): void {
     const isUnknown = isError(error) && error.text.startsWith('TIMEOUT');
     // The key may have changed its type: then no client waits for these elements any more.
     const isOver = !isError(error) || isUnknown || error.text.startsWith('WRONGTYPE');
-    if (isUnknown)
-      this.#host.logger.warning(
-        `Elements popped for a disconnected client may not have been requeued: ${error.text}`,
-      );
-    if (isOver) this.#queue.shift();
-    this.#host.world.timers.after(isOver ? 0 : RETRY_DELAY, () => {
-      this.#isRunning = false;
-      this.#next();
-    });
+    if (isOver) {
+      this.#queues.get(key)?.shift();
+      this.#count--;
+    }
+    this.#host.world.timers.after(isOver ? 0 : RETRY_DELAY, () => this.#next(key));
   }
 }
 

@@ -351,6 +351,10 @@ export class ProxyClient implements LinkEvents {
       this.#refuse(command, isError(request) ? request : NOT_SENT);
     } else {
       this.stats.failedResponses++;
+      if (pending.receiver?.onOverdue !== undefined)
+        this.#host.logger.warning(
+          `The outcome of a blocking pop in database ${pending.db} stays unknown. Check its queues for a lost job`,
+        );
       if (error === null && !pending.isPatient) pending.session.replies.drop(pending);
       else pending.session.finish(pending, pending.isPatient ? interruption() : error);
     }

@@ -55,3 +55,43 @@ for (const { title, keys, pushed = keys[1], lost, hangsUp = false } of CASES) {
     }
   });
 }
+
+t.test('a pop in doubt keeps no other worker waiting, and a stop reports it', async (t) => {
+  const { s, connect, cutOff, until } = cluster();
+  const node = s.leader(0);
+  const { keyspace } = s.leader(2).server.node.replica;
+  connect(node).call('RPUSH', 'a', 'job');
+  const first = connect(node);
+  first.send('BRPOP', 'c', 'a', 0);
+  until(() => keyspace.size === 0);
+  cutOff(s.leader(2));
+  t.equal(first.next(), 'closed');
+  t.equal(connect(node).call('BRPOP', 'c', 'a', 0), 'closed');
+  const warnings = t.capture(node.server.logger, 'warning');
+  connect(node).call('SHUTDOWN');
+  s.pass(5000);
+  t.match(warnings.args().join(), /outcome of a blocking pop in database 0 stays unknown/);
+});
+
+t.test('a requeue that waits for one group does not delay those of another', async (t) => {
+  const { s, connect, cutOff, until } = cluster();
+  const node = s.leader(0);
+  const hangUpAtPush = (key, group) => {
+    const [worker, producer] = [connect(node), connect(s.leader(group))];
+    const before = node.server.returning;
+    worker.send('BRPOP', key, 0);
+    s.pass(200);
+    producer.send('RPUSH', key, 'job');
+    worker.close();
+    until(() => node.server.returning > before);
+  };
+  hangUpAtPush('a', 2);
+  cutOff(s.leader(2));
+  hangUpAtPush('c', 1);
+  s.pass(200);
+  t.equal(connect(node).call('LLEN', 'c'), 1);
+  const warnings = t.capture(node.server.logger, 'warning');
+  connect(node).call('SHUTDOWN');
+  s.pass(5000);
+  t.match(warnings.args().join(), /Stopping before 1 pops/);
+});

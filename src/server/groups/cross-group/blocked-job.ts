@@ -41,6 +41,7 @@ export class BlockedJob implements Sleeper {
   /** Set only for an attempt that begins the moment that a push is reported. */
   #pushedKey: string | undefined;
   #isTrying = true;
+  #hasTurn = false;
   isStalled = false;
   #timer: Timer | null = null;
   #unblocked: UnblockWhy | null = null;
@@ -97,6 +98,14 @@ export class BlockedJob implements Sleeper {
     const isIdle =
       !this.#isTrying || (this.line !== null && this.#turns.cancel(this.line, this.#attempt));
     if (isIdle) this.#finish(unblockedReply(this.#job.pending, why));
+    // The attempt may last as long as an outage, and must not keep other clients waiting.
+    else this.#endTurn(this.isStalled ? Number.POSITIVE_INFINITY : 0);
+  }
+
+  #endTurn(backlog: number): void {
+    if (this.line === null || !this.#hasTurn) return;
+    this.#hasTurn = false;
+    this.#turns.end(this.line, backlog);
   }
 
   #try(): void {
@@ -133,12 +142,13 @@ export class BlockedJob implements Sleeper {
     this.#unblocked !== null || (this.#job.pending.hasWaited && this.#timeLeft <= 0);
 
   readonly #attempt = (): void => {
+    this.#hasTurn = true;
     this.#answering = this.#woken;
     this.#woken = new Set();
     const ended: Done = (reply) => {
       // In an outage, clients must not time out one after the other.
       const backlog = isError(reply) ? Number.POSITIVE_INFINITY : this.#job.transaction.backlog;
-      if (this.line !== null) this.#turns.end(this.line, backlog);
+      this.#endTurn(backlog);
       const isOfType = isError(reply) && reply.text.startsWith('WRONGTYPE');
       if (isOfType && this.#job.pending.hasWaited && this.#blocking.noticesDeletion !== true)
         this.#tryRightTypes();

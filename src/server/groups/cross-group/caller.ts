@@ -13,7 +13,7 @@ import { Args } from '../../../resp/args.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import type { Call, Status } from '../../../slots/commit/calls.ts';
-import { reportOverdue } from '../../proxy/client-queue.ts';
+import { awaitsOutcome, reportOverdue } from '../../proxy/client-queue.ts';
 import { decoded } from '../../session/decoded.ts';
 import type { OwnSession } from '../../session/own-session.ts';
 import type { PendingReply } from '../../session/session.ts';
@@ -130,7 +130,10 @@ export class Caller {
         : outcomeWords(call, principal);
     const askedAt = this.#host.now();
     const command = this.#commands.get(words[0] as string) as DataCommand;
-    const mayPop = client?.isPatient === true && (call.kind === 'decide' || call.kind === 'commit');
+    const mayPop =
+      client !== null &&
+      awaitsOutcome(client) &&
+      (call.kind === 'decide' || call.kind === 'commit');
     // A commit goes through even if its user has been deleted since.
     const request = {
       command,
