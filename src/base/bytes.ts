@@ -4,13 +4,22 @@ const LOOP_CHARS = 16;
 /** The same for bytes that are copied four at a time. */
 const LOOP_BYTES = 256;
 
+/**
+ * Even optimized code of Node.js 20 looks a buffer's method up at each call, and cannot inline it. Code that
+ * runs for every command calls these instead.
+ */
+export const BUFFER_METHODS: Pick<
+  Buffer,
+  'latin1Slice' | 'latin1Write' | 'readDoubleLE' | 'writeDoubleLE'
+> = Buffer.prototype;
+
 /** Writes latin1 chars as bytes. The caller has made room. */
 export function putText(buffer: Buffer, at: number, text: string): void {
   const size = text.length;
   if (size <= LOOP_CHARS) {
     for (let i = 0; i < size; i++) buffer[at + i] = text.charCodeAt(i);
   } else {
-    buffer.latin1Write(text, at, size);
+    BUFFER_METHODS.latin1Write.call(buffer, text, at, size);
   }
 }
 

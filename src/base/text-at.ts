@@ -1,3 +1,5 @@
+import { BUFFER_METHODS } from './bytes.ts';
+
 const MAX_SHORT_BYTES = 16;
 
 /** The bytes from `start` to `end`, which must lie in the buffer, as a flat latin1 string. */
@@ -5,7 +7,7 @@ export function textAt(bytes: Buffer, start: number, end: number): string {
   const length = end - start;
   return length > 0 && length <= MAX_SHORT_BYTES
     ? shortText(bytes, start, length)
-    : bytes.latin1Slice(start, end);
+    : BUFFER_METHODS.latin1Slice.call(bytes, start, end);
 }
 
 /** V8 builds a string from a fixed number of chars in less than half the time of a call into Node.js. */

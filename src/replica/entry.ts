@@ -1,4 +1,5 @@
 import { Packr, Unpackr } from 'msgpackr';
+import { BUFFER_METHODS } from '../base/bytes.ts';
 import type { FeatureLevel } from '../base/feature-level.ts';
 import { asLogIndex, asNodeId, type LogIndex } from '../base/ids.ts';
 import type { Configuration, ConfigurationChange, Member } from '../raft/configuration.ts';
@@ -37,7 +38,7 @@ const packr = new Packr({ useRecords: false });
 const unpackr = new Unpackr({ useRecords: false });
 
 export function readTime(buffer: Buffer, payload: number): number {
-  return buffer.readDoubleLE(payload);
+  return BUFFER_METHODS.readDoubleLE.call(buffer, payload);
 }
 
 /**

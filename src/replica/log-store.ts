@@ -9,6 +9,7 @@ import {
   sealRecord,
 } from '../../raftlog/index.ts';
 import { assert } from '../base/assert.ts';
+import { BUFFER_METHODS } from '../base/bytes.ts';
 import { ByteCopier } from '../base/copy-bytes.ts';
 import { requireSupported } from '../base/feature-level.ts';
 import { asLogIndex, asNodeId, asTerm, type LogIndex, type Term } from '../base/ids.ts';
@@ -184,7 +185,7 @@ export class LogStore implements LogSizes {
     const chunk = inPlace ?? this.cache.room(size);
     const at = inPlace === null ? this.cache.openEnd : 0;
     const payload = at + RECORD_HEADER_BYTES;
-    chunk.writeDoubleLE(time, payload);
+    BUFFER_METHODS.writeDoubleLE.call(chunk, time, payload);
     header.write(chunk, payload);
     if (inPlace === null) this.#copyCommand(args, chunk, payload + headBytes);
     this.#seal(chunk, at, index, term, ENTRY_COMMAND, payloadBytes);
