@@ -21,6 +21,8 @@ interface CompilerFlags {
 const NODE_VERSION: number = Number.parseInt(process.versions.node, 10);
 /** A command passes dozens of small checks, whose calls would cost more than their work. */
 const DEEP_INLINING = 3000;
+/** A cold server can afford this much. The busiest code keeps the depth that it first gets. */
+const MODERATE_INLINING = 1700;
 
 /** V8's defaults. Cached code is made with them. */
 export const USUAL_FLAGS: CompilerFlags = { inlining: 920, budget: 67_584, checks: 3, small: 81 };
@@ -31,7 +33,7 @@ export const USUAL_FLAGS: CompilerFlags = { inlining: 920, budget: 67_584, check
  */
 export const SERVER_FLAGS: CompilerFlags = {
   ...USUAL_FLAGS,
-  inlining: NODE_VERSION >= 24 ? DEEP_INLINING : USUAL_FLAGS.inlining,
+  inlining: NODE_VERSION >= 24 ? DEEP_INLINING : MODERATE_INLINING,
   alwaysInlined: 70,
   budget: 130_000,
   small: 0,
