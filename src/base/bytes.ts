@@ -4,14 +4,17 @@ const LOOP_CHARS = 16;
 /** The same for bytes that are copied four at a time. */
 const LOOP_BYTES = 256;
 
+/** The latin1 methods are spelled out, because programs that import the package do not see `buffer.d.ts`. */
+interface BufferMethods extends Pick<Buffer, 'readDoubleLE' | 'writeDoubleLE'> {
+  latin1Slice(start: number, end: number): string;
+  latin1Write(text: string, offset: number, length: number): number;
+}
+
 /**
  * Even optimized code of Node.js 20 looks a buffer's method up at each call, and cannot inline it. Code that
  * runs for every command calls these instead.
  */
-export const BUFFER_METHODS: Pick<
-  Buffer,
-  'latin1Slice' | 'latin1Write' | 'readDoubleLE' | 'writeDoubleLE'
-> = Buffer.prototype;
+export const BUFFER_METHODS: BufferMethods = Buffer.prototype;
 
 /** Writes latin1 chars as bytes. The caller has made room. */
 export function putText(buffer: Buffer, at: number, text: string): void {
