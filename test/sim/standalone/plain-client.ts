@@ -92,6 +92,11 @@ export class PlainClient {
     this.#socket.destroy();
   }
 
+  /** Looks like a close to the server, but the replies that are under way still arrive. */
+  halfClose() {
+    this.#socket.endWriting();
+  }
+
   /** As a system closes a socket that has unread replies. */
   reset() {
     this.#socket.reset();
