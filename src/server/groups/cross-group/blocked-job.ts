@@ -3,16 +3,19 @@ import type { Blocking } from '../../../commands/command.ts';
 import { interruption } from '../../../replica/outcomes/interruption.ts';
 import { isError, MapReply, type Reply, type SimpleString } from '../../../resp/reply.ts';
 import type { Timer } from '../../../world/world.ts';
+import { reportOverdue } from '../../proxy/client-queue.ts';
 import type { UnblockWhy } from '../../proxy/protocol.ts';
 import { unblockedReply } from '../../proxy/resending.ts';
 import { listIn, textIn } from '../calls/own-commands.ts';
 import type { Done } from '../host.ts';
 import { type Job, type JobParts, persist } from './job.ts';
+import { type BatchClient, PopBatch } from './pop-batch.ts';
 import { isNothing } from './recipes.ts';
+import type { Result } from './result.ts';
 import type { Signal, Signals, Sleeper } from './signals.ts';
 import { withKeys } from './splitting.ts';
 import type { Turns } from './turns.ts';
-import { type Operation, operation, type Word } from './work.ts';
+import { type Operation, operation, type Steps, type Word } from './work.ts';
 
 /** Milliseconds for which a client's attempt keeps the next client of a key waiting. */
 const STALL_TIME = 200;
@@ -25,14 +28,14 @@ const MAX_DELAY: number = 2 ** 31 - 1;
  * A blocking command on keys of several slots. It waits without taking anything, and after each signal runs
  * atomically over all its keys, which keeps their priority.
  */
-export class BlockedJob implements Sleeper {
+export class BlockedJob implements Sleeper, BatchClient {
   readonly #parts: JobParts;
-  readonly #job: Job;
+  readonly job: Job;
   readonly #blocking: Blocking;
   readonly #done: Done;
   readonly #signals: readonly Signal[];
   readonly #deadline: number;
-  readonly #turns: Turns;
+  readonly #turns: Turns<BatchClient>;
   /** Names its keys; null: its attempts need not take turns with others'. */
   readonly line: string | null;
   /** Those that have woken it since its last attempt began, and those that this attempt answers. */
@@ -43,6 +46,7 @@ export class BlockedJob implements Sleeper {
   #isTrying = true;
   #hasTurn = false;
   isStalled = false;
+  isInBatch = false;
   #timer: Timer | null = null;
   #unblocked: UnblockWhy | null = null;
 
@@ -50,7 +54,7 @@ export class BlockedJob implements Sleeper {
     const { command, db } = job.work.operations[0] as Operation;
     const blocking = command.blocking as Blocking;
     this.#parts = parts;
-    this.#job = job;
+    this.job = job;
     this.#blocking = blocking;
     this.#done = done;
     this.#deadline =
@@ -66,7 +70,7 @@ export class BlockedJob implements Sleeper {
 
   /** XREAD first finds out which ids `$` means. */
   start(): void {
-    const job = this.#job;
+    const job = this.job;
     const { command, args, keys } = job.work.operations[0] as Operation;
     const words = args.strings();
     const ids = words.slice(-keys.length);
@@ -95,17 +99,38 @@ export class BlockedJob implements Sleeper {
   /** An attempt that is under way may take an element, so it ends first. */
   unblock(why: UnblockWhy): void {
     this.#unblocked = why;
-    const isIdle =
-      !this.#isTrying || (this.line !== null && this.#turns.cancel(this.line, this.#attempt));
-    if (isIdle) this.#finish(unblockedReply(this.#job.pending, why));
+    const isIdle = !this.#isTrying || (this.line !== null && this.#turns.cancel(this.line, this));
+    if (isIdle) this.#finish(unblockedReply(this.job.pending, why));
     // The attempt may last as long as an outage, and must not keep other clients waiting.
-    else this.#endTurn(this.isStalled ? Number.POSITIVE_INFINITY : 0);
+    else this.#endTurn(0);
+  }
+
+  joinBatch(): void {
+    const { host, timeout } = this.#parts;
+    this.isInBatch = true;
+    this.isStalled = true;
+    this.#timer?.cancel();
+    this.#timer = host.world.timers.after(timeout(), () => reportOverdue(this.job.pending));
+  }
+
+  leaveBatch(reply: Reply): void {
+    this.isInBatch = false;
+    if (isNothing(reply) && !this.#givesUp()) this.#try();
+    else this.#leaveLine(reply);
+  }
+
+  foundEmpty(): void {
+    if (!this.job.pending.hasWaited) this.#leaveLine(null);
+  }
+
+  #leaveLine(reply: Reply): void {
+    if (this.line !== null && this.#turns.cancel(this.line, this)) this.#tried(reply);
   }
 
   #endTurn(backlog: number): void {
     if (this.line === null || !this.#hasTurn) return;
     this.#hasTurn = false;
-    this.#turns.end(this.line, backlog);
+    this.#turns.end(this.line, this, backlog);
   }
 
   #try(): void {
@@ -117,14 +142,11 @@ export class BlockedJob implements Sleeper {
       this.#limitTurn();
       this.#parts.host.touch();
     });
-    if (this.line === null) this.#attempt();
-    else this.#turns.take(this.line, this.#attempt);
+    if (this.line === null) this.attempt();
+    else this.#turns.take(this.line, this);
   }
 
-  /**
-   * The timeout also ends the wait for a turn. A client that has yet to find its keys empty tries at
-   * once.
-   */
+  /** The timeout also ends the wait for a turn, unless the client has yet to find its keys empty. */
   #limitTurn(): void {
     const { line } = this;
     const { host } = this.#parts;
@@ -134,32 +156,45 @@ export class BlockedJob implements Sleeper {
         this.#limitTurn();
         host.touch();
       });
-    } else if (!this.#job.pending.hasWaited) this.#turns.skip(line, this.#attempt);
-    else if (this.#turns.cancel(line, this.#attempt)) this.#finish(this.#blocking.timedOut);
+    } else if (!this.job.pending.hasWaited) this.#turns.hurry(line, this);
+    else if (this.#turns.cancel(line, this)) this.#finish(this.#blocking.timedOut);
   }
 
   readonly #givesUp = (): boolean =>
-    this.#unblocked !== null || (this.#job.pending.hasWaited && this.#timeLeft <= 0);
+    this.#unblocked !== null || (this.job.pending.hasWaited && this.#timeLeft <= 0);
 
-  readonly #attempt = (): void => {
+  /** Overdue clients must not all try on their own, since they would compete for a few elements. */
+  readonly #choose = (alone: Steps<Result>): Steps<Result> => {
+    const { line, job } = this;
+    const isOverdue = this.isStalled && !job.pending.hasWaited && this.#timeLeft <= 0;
+    const mayBatch = isOverdue && this.#hasTurn && this.#blocking.type !== 'stream';
+    if (line === null || !mayBatch || !this.#turns.claimBatch(line, this)) return alone;
+    return new PopBatch(this.#parts.host.table, job, () => this.#turns.waiting(line)).steps(alone);
+  };
+
+  attempt(): void {
     this.#hasTurn = true;
     this.#answering = this.#woken;
     this.#woken = new Set();
     const ended: Done = (reply) => {
       // In an outage, clients must not time out one after the other.
-      const backlog = isError(reply) ? Number.POSITIVE_INFINITY : this.#job.transaction.backlog;
+      const backlog = isError(reply) ? Number.POSITIVE_INFINITY : this.job.transaction.backlog;
       this.#endTurn(backlog);
       const isOfType = isError(reply) && reply.text.startsWith('WRONGTYPE');
-      if (isOfType && this.#job.pending.hasWaited && this.#blocking.noticesDeletion !== true)
+      if (isOfType && this.job.pending.hasWaited && this.#blocking.noticesDeletion !== true)
         this.#tryRightTypes();
       else this.#tried(reply);
     };
-    this.#job.run(ended, { pushedKey: this.#pushedKey, givesUp: this.#givesUp });
-  };
+    this.job.run(ended, {
+      pushedKey: this.#pushedKey,
+      givesUp: this.#givesUp,
+      choose: this.#choose,
+    });
+  }
 
   /** As in Redis, a key that gets another type while the client waits counts as empty. */
   #tryRightTypes(): void {
-    const job = this.#job;
+    const job = this.job;
     const { work } = job;
     const whole = work.operations[0] as Operation;
     const keys = this.#blocking.keys(job.request);
@@ -181,11 +216,11 @@ export class BlockedJob implements Sleeper {
   }
 
   #operation(words: readonly Word[]): Operation {
-    return operation(this.#parts.host.table, this.#job.pending.db, words);
+    return operation(this.#parts.host.table, this.job.pending.db, words);
   }
 
   #read(commands: readonly string[][], then: (replies: readonly Reply[]) => void): void {
-    const job = this.#job;
+    const job = this.job;
     const operations = commands.map((words) => this.#operation(words));
     persist(
       this.#parts,
@@ -197,7 +232,7 @@ export class BlockedJob implements Sleeper {
   }
 
   #tried(reply: Reply): void {
-    const { pending } = this.#job;
+    const { pending } = this.job;
     this.#isTrying = false;
     this.isStalled = false;
     this.#timer?.cancel();
@@ -220,7 +255,7 @@ export class BlockedJob implements Sleeper {
 
   get #timeLeft(): number {
     const { host } = this.#parts;
-    const { timeOffset = host.time.offset } = this.#job.pending;
+    const { timeOffset = host.time.offset } = this.job.pending;
     return this.#deadline - host.now() - Math.max(0, host.time.offset - timeOffset);
   }
 

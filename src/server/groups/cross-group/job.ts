@@ -54,6 +54,8 @@ interface Persistence {
 export interface Wake extends Pick<Persistence, 'givesUp'> {
   /** The key that has just got an element. */
   readonly pushedKey?: string | undefined;
+  /** Returns the steps to run in place of each ordinary attempt. */
+  readonly choose?: (alone: Steps<Result>) => Steps<Result>;
 }
 
 /** Makes attempts until one has a result, or the time is over. */
@@ -149,7 +151,7 @@ export class Job {
   }
 
   /** Runs it without blocking. */
-  run(done: Done, { pushedKey, givesUp }: Wake = {}): void {
+  run(done: Done, { pushedKey, givesUp, choose }: Wake = {}): void {
     const { request } = this;
     if (isError(request)) {
       this.#parts.host.later(() => done(request));
@@ -161,7 +163,9 @@ export class Job {
       if (result.kind === 'failed' && result.error === LEVEL_TOO_LOW) this.#runByOldRules(done);
       else done(this.replyOf(result));
     };
-    persist(this.#parts, this.pending, this.#attempt, ended, {
+    const attempt =
+      choose === undefined ? this.#attempt : (): Steps<Result> => choose(this.#attempt());
+    persist(this.#parts, this.pending, attempt, ended, {
       transaction: this.transaction,
       givesUp,
     });

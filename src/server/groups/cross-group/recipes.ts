@@ -38,7 +38,7 @@ export class Recipe {
     if (name === 'smove') return this.#moveMember();
     if (name === 'xreadgroup') return this.#readGroups();
     if (/^(b?lmove|b?rpoplpush|raft\.unmove)$/.test(name)) return this.#moveElement();
-    if (!/^(b[lr]pop|bzpopm(in|ax)|b?[lz]mpop)$/.test(name)) return null;
+    if (!isPop(this.#whole.command)) return null;
     return pushedKey === undefined ? this.#popFirst() : this.#popPushed(pushedKey);
   }
 
@@ -185,6 +185,11 @@ export class Recipe {
 
 function done(reply: Reply): Result {
   return { kind: 'done', replies: [reply] };
+}
+
+/** Whether the command pops from the first of its keys that exists. */
+export function isPop({ name }: Operation['command']): boolean {
+  return /^(b[lr]pop|bzpopm(in|ax)|b?[lz]mpop)$/.test(name);
 }
 
 export function isNothing(reply: Reply): boolean {

@@ -18,6 +18,9 @@ export type Result =
   /** `again`: at once. `later`: after a while. `paused`: that time does not count. */
   | { readonly kind: 'failed' | 'again' | 'later' | 'paused'; readonly error: ErrorReply };
 
+/** The parts of a transaction, and how their replies are put together. */
+export type Division = Pick<Plan, 'home' | 'parts' | 'replies'>;
+
 /** Runs the steps that the client need not wait for. */
 export type Detach = (rest: Steps<unknown>) => void;
 
@@ -47,7 +50,7 @@ export function* aborted(attempt: Attempt<GroupPart, GroupAnswer>, result: Resul
 
 export function* committed(
   attempt: Attempt<GroupPart, GroupAnswer>,
-  plan: Plan,
+  plan: Division,
   decision: GroupAnswer,
   detach: Detach | null,
 ): Steps<Result> {

@@ -5,6 +5,7 @@ import { NEVER_EQUAL } from '../../../keyspace/history.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import type { Reply } from '../../../resp/reply.ts';
 import type { JobParts } from './job.ts';
+import type { BatchClient } from './pop-batch.ts';
 import { Turns } from './turns.ts';
 
 /** Milliseconds before a key is watched again whose group has not answered. */
@@ -97,7 +98,7 @@ export class Signal {
 }
 
 export class Signals {
-  readonly turns: Turns = new Turns();
+  readonly turns: Turns<BatchClient> = new Turns();
   readonly #parts: JobParts;
   readonly #byName: Map<string, Signal> = new Map();
 

@@ -17,6 +17,7 @@ import {
   BEHIND_STUCK_LOCK,
   committed,
   type Detach,
+  type Division,
   inDoubt,
   isOversized,
   notWithLoans,
@@ -208,32 +209,70 @@ export class Transaction {
     commands: (replies: ReadonlyMap<string, Reply>) => Map<string, Word[]> | Result,
   ): Steps<Result> {
     const plan = this.plan({ operations: [{ ...check, isForAll: true, isCheck: true }] });
+    return yield* this.#lockFirst(plan, { elections, letsExpire: true }, (found) => {
+      const writes = commands(new Map([...found].map(([group, [reply = null]]) => [group, reply])));
+      if ('kind' in writes) return writes;
+      const parts = new Map<string, GroupPart>();
+      for (const [group, part] of plan.parts) {
+        const steps = [{ db: 0, words: writes.get(group) ?? [] }];
+        parts.set(group, { ...part, terms: { ...part.terms, checks: 0 }, steps });
+      }
+      return { home: plan.home, parts, replies: (byGroup) => plan.replies(byGroup) };
+    });
+  }
+
+  /**
+   * Locks the keys of `checks`. From their replies, `extend` makes the work to commit: the same checks, and
+   * writes to single keys among theirs. The locks get at least so many election timeouts.
+   */
+  *runChecked(
+    checks: Work,
+    elections: number,
+    extend: (replies: readonly Reply[]) => Work | Result,
+  ): Steps<Result> {
+    const { view } = this.#cluster;
+    const plan = this.plan(checks);
+    return yield* this.#lockFirst(plan, { elections, letsExpire: false }, (found) => {
+      const work = extend(plan.replies(found));
+      return 'kind' in work ? work : new Plan(view, work, { ...this.needs, home: plan.home });
+    });
+  }
+
+  /** Runs the checks of `plan` under exclusive locks, and commits the parts that their replies call for. */
+  *#lockFirst(
+    plan: Plan,
+    { elections, letsExpire }: { readonly elections: number; readonly letsExpire: boolean },
+    divide: (found: ReadonlyMap<string, readonly Reply[]>) => Division | Result,
+  ): Steps<Result> {
     const { home, unserved } = plan;
     if (unserved !== null) return { kind: 'later', error: unserved };
     this.isOrdered = true;
     this.#lockTimeout = Math.min(Math.max(this.#lockTimeout, elections), MAX_LOCK_TIMEOUT);
     const attempt = this.#attempt({ home, hasWrites: true });
     const timeout = this.#lockTimeout * this.#cluster.electionTimeout;
-    const parts = new Map<string, GroupPart>();
-    for (const [group, part] of plan.parts)
-      parts.set(group, { ...part, isShared: false, timeout, letsExpire: true });
-    let failure = yield* this.#lock(attempt, plan, parts);
+    const locking = ({ parts }: Division): Map<string, GroupPart> =>
+      new Map(
+        [...parts].map(([group, part]) => [
+          group,
+          { ...part, isShared: false, timeout, letsExpire },
+        ]),
+      );
+    let failure = yield* this.#lock(attempt, plan, locking(plan));
     if (failure === null) {
       const found = [...attempt.prepared];
       if (found.some(([, answer]) => isOversized(answer)))
         return yield* aborted(attempt, OVERSIZED);
-      const writes = commands(
-        new Map(found.map(([group, { replies }]) => [group, replies[0] ?? null])),
+      const division = divide(new Map(found.map(([group, { replies }]) => [group, replies])));
+      if ('kind' in division) return yield* aborted(attempt, division);
+      const parts = locking(division);
+      const writers = [...parts].filter(
+        ([group, { steps, terms }]) => group !== home && steps.length !== terms.checks,
       );
-      if ('kind' in writes) return yield* aborted(attempt, writes);
-      for (const [group, part] of parts) {
-        const steps = [{ db: 0, words: writes.get(group) ?? [] }];
-        parts.set(group, { ...part, terms: { ...part.terms, checks: 0 }, steps });
-      }
-      failure = yield* attempt.prepare(new Map([...parts].filter(([group]) => group !== home)));
+      failure = yield* attempt.prepare(new Map(writers));
+      if (parts.size > 1) failure ??= yield* this.#ping([home], FRESH_FOR_DECISION);
       failure ??= yield* attempt.decide(parts.get(home) as GroupPart);
-      if (failure.status === 'ok') return yield* committed(attempt, plan, failure, null);
-      if (attempt.isInDoubt) return inDoubt(attempt, failure, null);
+      if (failure.status === 'ok') return yield* committed(attempt, division, failure, this.detach);
+      if (attempt.isInDoubt) return inDoubt(attempt, failure, this.detach);
     }
     yield* attempt.abort();
     return yield* this.failed(plan, failure);

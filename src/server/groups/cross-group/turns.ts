@@ -2,56 +2,98 @@
 const ELEMENTS_PER_ATTEMPT = 4;
 const MAX_ATTEMPTS = 64;
 
-interface Line {
-  /** One for each blocked client. */
-  readonly waiting: Set<() => void>;
-  running: number;
-  limit: number;
+export interface Contender {
+  /** Another client's batch is popping for it, so it keeps its place and gets no turn. */
+  readonly isInBatch: boolean;
+  /** Begins its turn, which {@link Turns.end} must follow. */
+  attempt(): void;
+}
+
+class Line<Client> {
+  readonly waiting: Set<Client> = new Set();
+  /** The waiting clients whose timeouts have passed. */
+  readonly overdue: Set<Client> = new Set();
+  /** The one client that may run a batch for the others. */
+  batcher: Client | null = null;
+  running = 0;
+  limit = 1;
 }
 
 /**
  * Lets this node's clients that pop from the same keys try one by one while those are nearly empty. Otherwise
  * all would take locks for one element, and keep its producers waiting.
  */
-export class Turns {
-  readonly #lines: Map<string, Line> = new Map();
+export class Turns<Client extends Contender> {
+  readonly #lines: Map<string, Line<Client>> = new Map();
 
-  /** `attempt` must be followed by {@link end}. */
-  take(keys: string, attempt: () => void): void {
-    const line = this.#lines.get(keys) ?? { waiting: new Set(), running: 0, limit: 1 };
+  /** A client that is already waiting keeps its place. */
+  take(keys: string, client: Client): void {
+    const line = this.#lines.get(keys) ?? new Line();
     this.#lines.set(keys, line);
-    line.waiting.add(attempt);
+    line.waiting.add(client);
     this.#advance(keys, line);
   }
 
-  /** Whether the attempt had not begun. */
-  cancel(keys: string, attempt: () => void): boolean {
-    return this.#lines.get(keys)?.waiting.delete(attempt) === true;
+  /** The clients for which nothing is under way, in order. */
+  waiting(keys: string): Client[] {
+    return [...(this.#lines.get(keys)?.waiting ?? [])].filter(({ isInBatch }) => !isInBatch);
   }
 
-  /** Begins the attempt out of turn, unless it has begun. */
-  skip(keys: string, attempt: () => void): void {
+  /** Takes the client out of the line, and returns true, unless something is under way for it. */
+  cancel(keys: string, client: Client): boolean {
     const line = this.#lines.get(keys);
-    if (line?.waiting.delete(attempt) !== true) return;
-    line.running++;
-    attempt();
+    if (client.isInBatch || line?.waiting.delete(client) !== true) return false;
+    line.overdue.delete(client);
+    this.#dropIfIdle(keys, line);
+    return true;
+  }
+
+  /** Lets a waiting client begin out of turn, as soon as no batch is running. */
+  hurry(keys: string, client: Client): void {
+    const line = this.#lines.get(keys);
+    if (line?.waiting.has(client) !== true) return;
+    line.overdue.add(client);
+    this.#advance(keys, line);
+  }
+
+  /** Returns whether the client may run batches for the rest of its turn. */
+  claimBatch(keys: string, client: Client): boolean {
+    const line = this.#lines.get(keys) as Line<Client>;
+    line.batcher ??= client;
+    return line.batcher === client;
   }
 
   /** `backlog`: the elements that the attempt has seen. */
-  end(keys: string, backlog: number): void {
-    const line = this.#lines.get(keys) as Line;
+  end(keys: string, client: Client, backlog: number): void {
+    const line = this.#lines.get(keys) as Line<Client>;
     line.running--;
+    if (line.batcher === client) line.batcher = null;
     line.limit = Math.max(1, Math.min(Math.floor(backlog / ELEMENTS_PER_ATTEMPT), MAX_ATTEMPTS));
     this.#advance(keys, line);
   }
 
-  #advance(keys: string, line: Line): void {
-    for (const attempt of line.waiting) {
-      if (line.running >= line.limit) return;
-      line.waiting.delete(attempt);
-      line.running++;
-      attempt();
+  #advance(keys: string, line: Line<Client>): void {
+    for (const client of line.waiting) {
+      if (line.running >= line.limit) break;
+      this.#begin(line, client);
     }
-    if (line.running === 0) this.#lines.delete(keys);
+    for (const client of line.overdue) {
+      if (line.batcher !== null) break;
+      this.#begin(line, client);
+    }
+    this.#dropIfIdle(keys, line);
+  }
+
+  #begin(line: Line<Client>, client: Client): void {
+    if (client.isInBatch) return;
+    line.waiting.delete(client);
+    line.overdue.delete(client);
+    line.running++;
+    client.attempt();
+  }
+
+  #dropIfIdle(keys: string, line: Line<Client>): void {
+    if (line.running + line.waiting.size === 0 && this.#lines.get(keys) === line)
+      this.#lines.delete(keys);
   }
 }

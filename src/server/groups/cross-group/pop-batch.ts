@@ -1,0 +1,148 @@
+import type { Blocking } from '../../../commands/command.ts';
+import type { CommandTable } from '../../../commands/command-table.ts';
+import { isError, type Reply } from '../../../resp/reply.ts';
+import { isAlike } from '../pipelines/stretch.ts';
+import type { Job } from './job.ts';
+import { isNothing, isPop } from './recipes.ts';
+import { AGAIN, type Result } from './result.ts';
+import { withKeys } from './splitting.ts';
+import type { Contender } from './turns.ts';
+import { type Operation, operation, type Steps, type Work } from './work.ts';
+
+/** A batch takes no further client beyond this many elements, or this estimate of their bytes. */
+const MAX_ELEMENTS = 256;
+const MAX_BYTES = 500_000;
+/** The timeout of its locks, in election timeouts. A batch is only needed when round trips are slow. */
+const LOCK_TIMEOUT = 3;
+
+const NOTHING: Result = { kind: 'done', replies: [] };
+
+/** A blocked client that waits for its turn. */
+export interface BatchClient extends Contender {
+  readonly job: Job;
+  /** An element may be taken for it from now on, so it must stay until {@link leaveBatch}. */
+  joinBatch(): void;
+  /** With an empty reply, nothing was taken for it. */
+  leaveBatch(reply: Reply): void;
+  /** Its keys have been empty at some moment since it arrived. */
+  foundEmpty(): void;
+}
+
+/**
+ * One attempt of a blocked client, which also serves those that wait for their turns on the same keys. They
+ * may time out only once the keys have been empty, and single pops may be too slow to ever empty them.
+ */
+export class PopBatch {
+  readonly #table: CommandTable;
+  readonly #job: Job;
+  readonly #waiting: () => BatchClient[];
+  readonly #keys: readonly string[];
+  /** The average bytes of an element, by key. */
+  readonly #elementBytes: Map<string, number> = new Map();
+  /** The other clients for which it pops, and those for which nothing is left. */
+  readonly #served: BatchClient[] = [];
+  #unserved: readonly BatchClient[];
+
+  constructor(table: CommandTable, job: Job, waiting: () => BatchClient[]) {
+    const { type, keys } = wholeOf(job).command.blocking as Blocking;
+    this.#table = table;
+    this.#job = job;
+    this.#waiting = (): BatchClient[] =>
+      waiting().filter((client) => wholeOf(client.job).command.blocking?.type === type);
+    this.#keys = [...new Set(keys(job.request))];
+    this.#unserved = this.#waiting();
+  }
+
+  /** `alone` is the client's ordinary attempt. */
+  *steps(alone: Steps<Result>): Steps<Result> {
+    const { transaction } = this.#job;
+    const { command } = wholeOf(this.#job);
+    const keys = this.#keys;
+    const counts = this.#probes(command.group === 'list' ? 'llen' : 'zcard');
+    const found = yield* transaction.peek(
+      this.#work([...counts, ...this.#probes('memory', 'usage')]),
+    );
+    if (found.kind !== 'done') return found;
+    const { replies } = found;
+    transaction.backlog = 0;
+    if (!replies.some(Boolean)) return this.#distribute(NOTHING);
+    if (!isPop(command) || replies.some(isError)) return yield* alone;
+    for (const [i, key] of keys.entries())
+      this.#elementBytes.set(key, Number(replies[keys.length + i]) / Number(replies[i]) || 0);
+    const checks = counts.map((count) => ({ ...count, isCheck: true }));
+    const result = yield* transaction.runChecked(this.#work(checks), LOCK_TIMEOUT, (sizes) => {
+      const pops = this.#assign(new Map(keys.map((key, i) => [key, Number(sizes[i])])));
+      if (pops.length === 0) return NOTHING;
+      return { ...this.#work([...checks, ...pops]), isBatch: pops.length > 1 };
+    });
+    const own = this.#distribute(result);
+    // The replies may have been too large together.
+    return own.kind === 'failed' && this.#served.length > 0 ? yield* alone : own;
+  }
+
+  #probes(...words: readonly string[]): Operation[] {
+    return this.#keys.map((key) => operation(this.#table, this.#job.pending.db, [...words, key]));
+  }
+
+  #work(operations: readonly Operation[]): Work {
+    return { operations, original: wholeOf(this.#job).args.strings() };
+  }
+
+  /** Gives each client the first of its keys that has an element left. `left` is counted under the locks. */
+  #assign(left: Map<string, number>): Operation[] {
+    const pops: Operation[] = [];
+    const total = { elements: 0, bytes: 0 };
+    const add = (job: Job): boolean => {
+      const whole = wholeOf(job);
+      const first = whole.keys.findIndex(({ key }) => left.get(key) !== 0);
+      const key = whole.keys[first]?.key;
+      if (key === undefined) return false;
+      const size = left.get(key) ?? 0;
+      const count = Math.min(countOf(whole), size);
+      total.elements += count;
+      total.bytes += count * (this.#elementBytes.get(key) ?? 0);
+      if (pops.length > 0 && (total.elements > MAX_ELEMENTS || total.bytes > MAX_BYTES))
+        return false;
+      left.set(key, size - count);
+      pops.push(operation(this.#table, whole.db, withKeys(whole, [first])));
+      return true;
+    };
+    if (!add(this.#job)) return pops;
+    for (const client of this.#waiting().filter(({ job }) => mayShare(this.#job, job))) {
+      if (!add(client.job)) break;
+      client.joinBatch();
+      this.#served.push(client);
+    }
+    const backlog = [...left.values()].find(Boolean) ?? 0;
+    this.#job.transaction.backlog = backlog;
+    this.#unserved = backlog === 0 ? this.#waiting() : [];
+    return pops;
+  }
+
+  /** Tells the other clients their outcomes, and returns that of its own. */
+  #distribute(result: Result): Result {
+    const [own = null, ...others] =
+      result.kind === 'done' ? result.replies.slice(this.#keys.length) : [];
+    if (result.kind === 'done') for (const client of this.#unserved) client.foundEmpty();
+    for (const [i, client] of this.#served.entries())
+      client.leaveBatch(result.kind === 'unanswered' ? result.error : (others[i] ?? null));
+    if (result === NOTHING || !('replies' in result)) return result;
+    // A key has expired, or has got another type.
+    return isNothing(own) ? AGAIN : { kind: 'done', replies: [own] };
+  }
+}
+
+function wholeOf({ work }: Job): Operation {
+  return work.operations[0] as Operation;
+}
+
+/** The most elements that the pop takes. Only COUNT makes a command this long. */
+function countOf({ args, keys }: Operation): number {
+  return args.count > keys.length + 4 ? Number(args.string(args.count - 1)) : 1;
+}
+
+/** A batch runs with the permissions, the protocol and the tracking of one client. */
+function mayShare({ pending: one }: Job, { pending: other }: Job): boolean {
+  const isTracked = one.session.tracking !== null || other.session.tracking !== null;
+  return one.command === other.command && isAlike(one, other) && !isTracked;
+}

@@ -1,0 +1,131 @@
+/** Jobs arrive faster than single pops across slow links can take them, but workers are plenty. */
+
+import t from 'tap';
+import { SEED } from '../../support/seed.ts';
+import { threeGroups } from './three-groups.ts';
+
+const QUEUES = ['b', 'c', 'a'];
+const TIMEOUT = 2;
+/** Sidekiq closes a connection after so many milliseconds, and loses a reply that is under way. */
+const READ_TIMEOUT = 7000;
+const STEP = 50;
+
+function slowCluster() {
+  const groups = threeGroups(SEED, [3, 1, 1]);
+  const { network } = groups.s.simulation;
+  const names = groups.s.nodes.map(({ machine }) => machine.name);
+  for (const from of names)
+    for (const to of names)
+      if (from !== to)
+        network.setLatency(from, to, { ...network.options.latency, minimum: 50 });
+  return groups;
+}
+
+const jobsIn = (replies) => replies.flat(9).filter((word) => /^job/.test(word));
+const rotated = (i) => QUEUES.map((_, at) => QUEUES[(at + i) % 3]);
+const lpush = (job, i) => ['LPUSH', QUEUES[i % 3], job];
+
+/** Runs 40 workers, which repeat `pop`, and pushes a job at every so many steps for 20 seconds. */
+function work({ pop, push = lpush, every = 4 }) {
+  const { s, connect } = slowCluster();
+  const workers = Array.from({ length: 40 }, () => ({ client: connect(), sent: 0, sentAt: 0 }));
+  const pushed = [];
+  let longest = 0;
+  for (let step = 0; step < 30_000 / STEP; step++) {
+    if (step % every === 0 && step < 20_000 / STEP) {
+      pushed.push(`job${step}`);
+      connect().send(...push(`job${step}`, pushed.length));
+    }
+    for (const [i, worker] of workers.entries()) {
+      if (worker.client.heard.length === worker.sent) {
+        worker.client.send(...pop(i));
+        worker.sent++;
+        worker.sentAt = s.simulation.now;
+      }
+      longest = Math.max(longest, s.simulation.now - worker.sentAt);
+    }
+    s.pass(STEP);
+  }
+  return { pushed, longest, taken: jobsIn(workers.map(({ client }) => client.heard)) };
+}
+
+const LOADS = {
+  BRPOP: { pop: () => ['BRPOP', ...QUEUES, TIMEOUT] },
+  'BLMPOP with shuffled keys': {
+    pop: (i) => ['BLMPOP', TIMEOUT, 3, ...rotated(i), 'RIGHT', 'COUNT', 1 + (i % 2)],
+  },
+  BZPOPMIN: {
+    pop: () => ['BZPOPMIN', ...QUEUES, TIMEOUT],
+    push: (job, i) => ['ZADD', QUEUES[i % 3], i, job],
+  },
+  BLMOVE: {
+    pop: (i) => ['BLMOVE', 'b', `{a}${i}`, 'RIGHT', 'LEFT', TIMEOUT],
+    push: (job) => ['LPUSH', 'b', job],
+    every: 40,
+  },
+};
+
+for (const [name, load] of Object.entries(LOADS)) {
+  t.test(`${name} is answered before its client gives up, seed ${SEED}`, async (t) => {
+    const { pushed, longest, taken } = work(load);
+    t.ok(longest < READ_TIMEOUT, `the longest wait is ${longest.toFixed(0)} ms`);
+    t.same(taken.sort(), pushed.sort(), 'every job is delivered once');
+  });
+}
+
+/** Ten workers, whose timeouts pass while the first one pops. */
+function crowd({ s, connect }, prepare = () => {}) {
+  const workers = Array.from({ length: 10 }, () => connect());
+  workers.forEach(prepare);
+  for (const worker of workers) {
+    worker.send('BLPOP', ...QUEUES, 0.01);
+    s.pass(2);
+  }
+  return workers;
+}
+
+t.test('overdue workers take jobs by priority, and time out only when none is left', async (t) => {
+  const groups = slowCluster();
+  const producer = groups.connect();
+  for (const key of QUEUES) producer.call('RPUSH', key, `${key}1`, `${key}2`);
+  const replies = crowd(groups).map((worker) => worker.next()?.[1] ?? null);
+  t.same(replies, ['b1', 'b2', 'c1', 'c2', 'a1', 'a2', null, null, null, null]);
+  groups.s.pass(2000);
+  t.same(groups.records(), [0, 0, 0], 'no lock is left');
+});
+
+t.test('jobs that are too large for one batch reach workers of any protocol', async (t) => {
+  const groups = slowCluster();
+  const large = Array.from({ length: 10 }, (_, i) => `${i}`.padEnd(400_000));
+  const producer = groups.connect();
+  producer.call('RPUSH', 'b', 'first');
+  producer.call('RPUSH', 'c', ...large, ...Array(1000).fill('small'));
+  const workers = crowd(groups, (worker, i) => worker.call('HELLO', 2 + (i % 2)));
+  const jobs = workers.map((worker) => worker.next()[1].trim());
+  t.same(jobs.sort(), [...'012345678', 'first']);
+});
+
+for (const fault of ['a group is cut off', 'workers hang up']) {
+  t.test(`a batch loses no job if ${fault} at any moment`, async (t) => {
+    const groups = slowCluster();
+    const { s, connect } = groups;
+    const { network } = s.simulation;
+    const names = s.nodes.map(({ machine }) => machine.name);
+    const jobs = QUEUES.flatMap((key) => [`job${key}1`, `job${key}2`]).sort();
+    for (let i = 0; i < 12; i++) {
+      for (const job of jobs) connect().call('RPUSH', job[3], job);
+      const workers = crowd(groups);
+      s.pass(400 + 100 * i);
+      const lost = s.leader(i % 3).machine.name;
+      if (fault === 'workers hang up') for (const one of workers.slice(1, 4)) one.halfClose();
+      else network.partition([[lost], names.filter((name) => name !== lost)]);
+      s.pass(fault === 'workers hang up' ? 5000 : 40_000);
+      const waiting = workers.filter(({ isClosed, heard }) => !isClosed && heard.length === 0);
+      t.equal(waiting.length, 0, 'all waits have ended');
+      network.healAll();
+      s.pass(8000);
+      const left = QUEUES.map((key) => connect().call('LPOP', key, 9));
+      t.same(jobsIn([left, workers.map(({ heard }) => heard)]).sort(), jobs, `moment ${i}`);
+    }
+  });
+}
