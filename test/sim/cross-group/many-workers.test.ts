@@ -2,7 +2,7 @@
 
 import t from 'tap';
 import { SEED } from '../../support/seed.ts';
-import { threeGroups } from './three-groups.ts';
+import { exec, threeGroups } from './three-groups.ts';
 
 const QUEUES = ['b', 'c', 'a'];
 const TIMEOUT = 2;
@@ -16,8 +16,7 @@ function slowCluster() {
   const names = groups.s.nodes.map(({ machine }) => machine.name);
   for (const from of names)
     for (const to of names)
-      if (from !== to)
-        network.setLatency(from, to, { ...network.options.latency, minimum: 50 });
+      if (from !== to) network.setLatency(from, to, { ...network.options.latency, minimum: 50 });
   return groups;
 }
 
@@ -103,6 +102,18 @@ t.test('jobs that are too large for one batch reach workers of any protocol', as
   const workers = crowd(groups, (worker, i) => worker.call('HELLO', 2 + (i % 2)));
   const jobs = workers.map((worker) => worker.next()[1].trim());
   t.same(jobs.sort(), [...'012345678', 'first']);
+});
+
+t.test('nothing is popped for a worker that hangs up while its keys are read', async (t) => {
+  const { s, connect } = slowCluster();
+  const [watcher, worker] = [connect(), connect()];
+  watcher.call('RPUSH', 'a', 'job');
+  watcher.call('WATCH', 'a');
+  worker.send('BLPOP', ...QUEUES, 0);
+  s.pass(20);
+  worker.close();
+  s.pass(3000);
+  t.same(exec(watcher, ['LLEN', 'a']), [1]);
 });
 
 for (const fault of ['a group is cut off', 'workers hang up']) {

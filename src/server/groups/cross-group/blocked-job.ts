@@ -11,7 +11,7 @@ import type { Done } from '../host.ts';
 import { type Job, type JobParts, persist } from './job.ts';
 import { type BatchClient, PopBatch } from './pop-batch.ts';
 import { isNothing } from './recipes.ts';
-import type { Result } from './result.ts';
+import { cancellable, type Result } from './result.ts';
 import type { Signal, Signals, Sleeper } from './signals.ts';
 import { withKeys } from './splitting.ts';
 import type { Turns } from './turns.ts';
@@ -163,14 +163,17 @@ export class BlockedJob implements Sleeper, BatchClient {
   readonly #givesUp = (): boolean =>
     this.#unblocked !== null || (this.job.pending.hasWaited && this.#timeLeft <= 0);
 
+  readonly #choose = (alone: Steps<Result>): Steps<Result> =>
+    cancellable(this.#batchOr(alone), () => this.#unblocked !== null);
+
   /** Overdue clients must not all try on their own, since they would compete for a few elements. */
-  readonly #choose = (alone: Steps<Result>): Steps<Result> => {
+  #batchOr(alone: Steps<Result>): Steps<Result> {
     const { line, job } = this;
     const isOverdue = this.isStalled && !job.pending.hasWaited && this.#timeLeft <= 0;
     const mayBatch = isOverdue && this.#hasTurn && this.#blocking.type !== 'stream';
     if (line === null || !mayBatch || !this.#turns.claimBatch(line, this)) return alone;
     return new PopBatch(this.#parts.host.table, job, () => this.#turns.waiting(line)).steps(alone);
-  };
+  }
 
   attempt(): void {
     this.#hasTurn = true;

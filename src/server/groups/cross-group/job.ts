@@ -10,7 +10,7 @@ import type { GroupSessions } from '../keyspace/group-session.ts';
 import { type Caller, LEVEL_TOO_LOW, type Principal } from './caller.ts';
 import type { Plan } from './plan.ts';
 import { Recipe } from './recipes.ts';
-import { BEHIND_STUCK_LOCK, type Result, SLOT_IN_MOVE } from './result.ts';
+import { BEHIND_STUCK_LOCK, NOTHING, type Result, SLOT_IN_MOVE } from './result.ts';
 import { type Cluster, Transaction } from './transaction.ts';
 import { type GroupAnswer, operation, type Steps, type Work, workOf } from './work.ts';
 
@@ -94,7 +94,7 @@ export function persist(
     const isGone = typeof principal !== 'string' && principal.isGone;
     if (!('error' in result) || result.kind === 'failed' || result.kind === 'unanswered')
       done(result);
-    else if (givesUp?.() === true) done({ kind: 'done', replies: [] });
+    else if (givesUp?.() === true) done(NOTHING);
     else if (host.now() >= deadline || isGone) done({ kind: 'failed', error: result.error });
     else retry(result);
   };

@@ -4,7 +4,7 @@ import { isError, type Reply } from '../../../resp/reply.ts';
 import { isAlike } from '../pipelines/stretch.ts';
 import type { Job } from './job.ts';
 import { isNothing, isPop } from './recipes.ts';
-import { AGAIN, type Result } from './result.ts';
+import { AGAIN, NOTHING, type Result } from './result.ts';
 import { withKeys } from './splitting.ts';
 import type { Contender } from './turns.ts';
 import { type Operation, operation, type Steps, type Work } from './work.ts';
@@ -14,8 +14,6 @@ const MAX_ELEMENTS = 256;
 const MAX_BYTES = 500_000;
 /** The timeout of its locks, in election timeouts. A batch is only needed when round trips are slow. */
 const LOCK_TIMEOUT = 3;
-
-const NOTHING: Result = { kind: 'done', replies: [] };
 
 /** A blocked client that waits for its turn. */
 export interface BatchClient extends Contender {

@@ -39,6 +39,8 @@ const UNAPPLIED = new ErrorReply(
   'TIMEOUT the transaction has committed, but one of its groups has not sent its replies',
 );
 
+/** A blocked client has taken nothing. */
+export const NOTHING: Result = { kind: 'done', replies: [] };
 export const AGAIN: Result = { kind: 'again', error: SLOT_LOCKED };
 export const BEHIND_STUCK_LOCK: Result = { kind: 'later', error: SLOT_LOCKED };
 export const SLOT_IN_MOVE: Result = { kind: 'later', error: MOVING };
@@ -46,6 +48,18 @@ export const SLOT_IN_MOVE: Result = { kind: 'later', error: MOVING };
 export function* aborted(attempt: Attempt<GroupPart, GroupAnswer>, result: Result): Steps<Result> {
   yield* attempt.abort();
   return result;
+}
+
+/** Lets an attempt be given up for as long as it has only read. */
+export function* cancellable(steps: Steps<Result>, isCancelled: () => boolean): Steps<Result> {
+  let hasOnlyRead = true;
+  let next = steps.next([]);
+  while (!next.done) {
+    if (hasOnlyRead && isCancelled()) return NOTHING;
+    hasOnlyRead &&= next.value.every(({ kind }) => kind === 'read');
+    next = steps.next(yield next.value);
+  }
+  return next.value;
 }
 
 export function* committed(
