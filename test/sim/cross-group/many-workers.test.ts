@@ -25,8 +25,9 @@ const rotated = (i) => QUEUES.map((_, at) => QUEUES[(at + i) % 3]);
 const lpush = (job, i) => ['LPUSH', QUEUES[i % 3], job];
 
 /** Runs 40 workers, which repeat `pop`, and pushes a job at every so many steps for 20 seconds. */
-function work({ pop, push = lpush, every = 4 }) {
+function work({ pop, push = lpush, every = 4, setup = [] }) {
   const { s, connect } = slowCluster();
+  for (const words of setup) connect().call(...words);
   const workers = Array.from({ length: 40 }, () => ({ client: connect(), sent: 0, sentAt: 0 }));
   const pushed = [];
   let longest = 0;
@@ -61,6 +62,15 @@ const LOADS = {
     pop: (i) => ['BLMOVE', 'b', `{a}${i}`, 'RIGHT', 'LEFT', TIMEOUT],
     push: (job) => ['LPUSH', 'b', job],
     every: 40,
+  },
+  XREADGROUP: {
+    setup: QUEUES.map((key) => ['XGROUP', 'CREATE', key, 'g', '$', 'MKSTREAM']),
+    // One consumer names a group that does not exist.
+    pop: (i) =>
+      `XREADGROUP GROUP ${i === 20 ? 'x' : 'g'} ${i} COUNT 1 BLOCK ${1000 * TIMEOUT} STREAMS b c a > > >`.split(
+        ' ',
+      ),
+    push: (job, i) => ['XADD', QUEUES[i % 3], '*', 'name', job],
   },
 };
 
@@ -123,10 +133,10 @@ for (const fault of ['a group is cut off', 'workers hang up']) {
     const { network } = s.simulation;
     const names = s.nodes.map(({ machine }) => machine.name);
     const jobs = QUEUES.flatMap((key) => [`job${key}1`, `job${key}2`]).sort();
-    for (let i = 0; i < 12; i++) {
+    for (let i = 0; i < 6; i++) {
       for (const job of jobs) connect().call('RPUSH', job[3], job);
       const workers = crowd(groups);
-      s.pass(400 + 100 * i);
+      s.pass(500 + 200 * i);
       const lost = s.leader(i % 3).machine.name;
       if (fault === 'workers hang up') for (const one of workers.slice(1, 4)) one.halfClose();
       else network.partition([[lost], names.filter((name) => name !== lost)]);

@@ -8,12 +8,14 @@ import type { UnblockWhy } from '../../proxy/protocol.ts';
 import { unblockedReply } from '../../proxy/resending.ts';
 import { listIn, textIn } from '../calls/own-commands.ts';
 import type { Done } from '../host.ts';
+import type { BatchClient } from './batch-client.ts';
 import { type Job, type JobParts, persist } from './job.ts';
-import { type BatchClient, PopBatch } from './pop-batch.ts';
+import { PopBatch } from './pop-batch.ts';
 import { isNothing } from './recipes.ts';
 import { cancellable, type Result } from './result.ts';
 import type { Signal, Signals, Sleeper } from './signals.ts';
 import { withKeys } from './splitting.ts';
+import { streamBatch } from './stream-batch.ts';
 import type { Turns } from './turns.ts';
 import { type Operation, operation, type Steps, type Word } from './work.ts';
 
@@ -113,10 +115,10 @@ export class BlockedJob implements Sleeper, BatchClient {
     this.#timer = host.world.timers.after(timeout(), () => reportOverdue(this.job.pending));
   }
 
-  leaveBatch(reply: Reply): void {
+  leaveBatch(reply?: Reply): void {
     this.isInBatch = false;
-    if (isNothing(reply) && !this.#givesUp()) this.#try();
-    else this.#leaveLine(reply);
+    if (reply === undefined && !this.#givesUp()) this.#try();
+    else this.#leaveLine(reply ?? null);
   }
 
   foundEmpty(): void {
@@ -170,9 +172,13 @@ export class BlockedJob implements Sleeper, BatchClient {
   #batchOr(alone: Steps<Result>): Steps<Result> {
     const { line, job } = this;
     const isOverdue = this.isStalled && !job.pending.hasWaited && this.#timeLeft <= 0;
-    const mayBatch = isOverdue && this.#hasTurn && this.#blocking.type !== 'stream';
-    if (line === null || !mayBatch || !this.#turns.claimBatch(line, this)) return alone;
-    return new PopBatch(this.#parts.host.table, job, () => this.#turns.waiting(line)).steps(alone);
+    if (line === null || !isOverdue || !this.#hasTurn || !this.#turns.claimBatch(line, this))
+      return alone;
+    const { table } = this.#parts.host;
+    const waiting = (): BatchClient[] => this.#turns.waiting(line);
+    return this.#blocking.type === 'stream'
+      ? streamBatch(table, job, waiting, alone)
+      : new PopBatch(table, job, waiting).steps(alone);
   }
 
   attempt(): void {

@@ -1,12 +1,11 @@
 import type { Blocking } from '../../../commands/command.ts';
 import type { CommandTable } from '../../../commands/command-table.ts';
-import { isError, type Reply } from '../../../resp/reply.ts';
-import { isAlike } from '../pipelines/stretch.ts';
+import { isError } from '../../../resp/reply.ts';
+import { type BatchClient, mayShare, wholeOf } from './batch-client.ts';
 import type { Job } from './job.ts';
 import { isNothing, isPop } from './recipes.ts';
 import { AGAIN, NOTHING, type Result } from './result.ts';
 import { withKeys } from './splitting.ts';
-import type { Contender } from './turns.ts';
 import { type Operation, operation, type Steps, type Work } from './work.ts';
 
 /** A batch takes no further client beyond this many elements, or this estimate of their bytes. */
@@ -14,17 +13,6 @@ const MAX_ELEMENTS = 256;
 const MAX_BYTES = 500_000;
 /** The timeout of its locks, in election timeouts. A batch is only needed when round trips are slow. */
 const LOCK_TIMEOUT = 3;
-
-/** A blocked client that waits for its turn. */
-export interface BatchClient extends Contender {
-  readonly job: Job;
-  /** An element may be taken for it from now on, so it must stay until {@link leaveBatch}. */
-  joinBatch(): void;
-  /** With an empty reply, nothing was taken for it. */
-  leaveBatch(reply: Reply): void;
-  /** Its keys have been empty at some moment since it arrived. */
-  foundEmpty(): void;
-}
 
 /**
  * One attempt of a blocked client, which also serves those that wait for their turns on the same keys. They
@@ -122,25 +110,17 @@ export class PopBatch {
     const [own = null, ...others] =
       result.kind === 'done' ? result.replies.slice(this.#keys.length) : [];
     if (result.kind === 'done') for (const client of this.#unserved) client.foundEmpty();
-    for (const [i, client] of this.#served.entries())
-      client.leaveBatch(result.kind === 'unanswered' ? result.error : (others[i] ?? null));
+    for (const [i, client] of this.#served.entries()) {
+      const reply = result.kind === 'unanswered' ? result.error : (others[i] ?? null);
+      client.leaveBatch(isNothing(reply) ? undefined : reply);
+    }
     if (result === NOTHING || !('replies' in result)) return result;
     // A key has expired, or has got another type.
     return isNothing(own) ? AGAIN : { kind: 'done', replies: [own] };
   }
 }
 
-function wholeOf({ work }: Job): Operation {
-  return work.operations[0] as Operation;
-}
-
 /** The most elements that the pop takes. Only COUNT makes a command this long. */
 function countOf({ args, keys }: Operation): number {
   return args.count > keys.length + 4 ? Number(args.string(args.count - 1)) : 1;
-}
-
-/** A batch runs with the permissions, the protocol and the tracking of one client. */
-function mayShare({ pending: one }: Job, { pending: other }: Job): boolean {
-  const isTracked = one.session.tracking !== null || other.session.tracking !== null;
-  return one.command === other.command && isAlike(one, other) && !isTracked;
 }

@@ -123,25 +123,32 @@ export class Recipe {
     return 'replies' in result ? done(result.replies[0] ?? null) : result;
   }
 
-  /** Nothing is delivered unless every stream has the group, and every id is valid. */
-  *#readGroups(): Steps<Result> {
+  /** Divides an XREADGROUP by stream. The checks end at the first invalid id, which is the error. */
+  groupRead(): { checks: Operation[]; reads: Operation[]; error: ErrorReply | undefined } {
     const { command, args } = this.#whole;
     const { group, from } = command.parse(args) as { group: string; from: readonly unknown[] };
     const invalid = from.findIndex(isError);
     const keys = invalid === -1 ? this.#keys : this.#keys.slice(0, invalid + 1);
-    const probes = keys.map((key) => ['xpending', key, group, '-', '+', '1']);
-    if (invalid === -1) {
-      const checks = probes.map((words) => this.#check(words));
-      const reads = keys.map((_key, i) => this.#step(withKeys(this.#whole, [i])));
+    return {
+      checks: keys.map((key) => this.#check(['xpending', key, group, '-', '+', '1'])),
+      reads: keys.map((_key, i) => this.#step(withKeys(this.#whole, [i]))),
+      error: from.find(isError),
+    };
+  }
+
+  /** Nothing is delivered unless every stream has the group, and every id is valid. */
+  *#readGroups(): Steps<Result> {
+    const { checks, reads, error: invalid } = this.groupRead();
+    if (invalid === undefined) {
       const result = yield* this.#transaction.run(this.#work([...checks, ...reads]));
-      if (result.kind === 'done') return done(mergeStreams(result.replies.slice(keys.length)));
+      if (result.kind === 'done') return done(mergeStreams(result.replies.slice(checks.length)));
       if (result.kind !== 'check') return result;
     }
     const found = yield* this.#transaction.peek(
-      this.#work(probes.map((words) => this.#step(words))),
+      this.#work(checks.map((check) => ({ ...check, isCheck: false }))),
     );
     if (found.kind !== 'done') return found;
-    const error = found.replies.find(isError) ?? from.find(isError);
+    const error = found.replies.find(isError) ?? invalid;
     if (error === undefined) return AGAIN;
     const suffix = error.text.startsWith('NOGROUP') ? ' in XREADGROUP with GROUP option' : '';
     return done(new ErrorReply(error.text + suffix));

@@ -55,7 +55,10 @@ export function* cancellable(steps: Steps<Result>, isCancelled: () => boolean): 
   let hasOnlyRead = true;
   let next = steps.next([]);
   while (!next.done) {
-    if (hasOnlyRead && isCancelled()) return NOTHING;
+    if (hasOnlyRead && isCancelled()) {
+      steps.return(NOTHING);
+      return NOTHING;
+    }
     hasOnlyRead &&= next.value.every(({ kind }) => kind === 'read');
     next = steps.next(yield next.value);
   }

@@ -4,8 +4,8 @@ import type { TypeName } from '../../../keyspace/collection.ts';
 import { NEVER_EQUAL } from '../../../keyspace/history.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import type { Reply } from '../../../resp/reply.ts';
+import type { BatchClient } from './batch-client.ts';
 import type { JobParts } from './job.ts';
-import type { BatchClient } from './pop-batch.ts';
 import { Turns } from './turns.ts';
 
 /** Milliseconds before a key is watched again whose group has not answered. */
