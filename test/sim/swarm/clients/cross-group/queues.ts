@@ -1,12 +1,14 @@
 import type { Prng } from '../../../../../src/base/prng.ts';
 import { checkLosses, checkOrigins, checkWait, Queue } from '../../checks/jobs.ts';
 import { latestEnd } from '../../checks/lifetimes.ts';
-import type { Connection, Result, Words } from '../../connection.ts';
+import { Connection, type Result, type Words } from '../../connection.ts';
 import type { Node } from '../../fleet.ts';
 import { POLL } from '../../periods.ts';
 import { pick, shuffled } from '../../random.ts';
 import { inTransaction } from '../commands.ts';
-import { described, hasSucceeded, lastOf, Spread, spreadFeature } from './spread.ts';
+import { described, hasSucceeded, lastOf, optionsFor, Spread, spreadFeature } from './spread.ts';
+
+const CROWD = 6;
 
 /** One producer, and workers that block on all queues. No job is lost, taken twice or overlooked. */
 class Queues extends Spread {
@@ -45,6 +47,17 @@ class Queues extends Spread {
       ['BLMOVE', keys[0], `${keys[1]}:working`, 'RIGHT', 'LEFT', seconds],
       ['BRPOP', keys[0], seconds],
     ]);
+    const { kind, node } = await this.#pop(connection, random, words, seconds);
+    if (kind !== 'done' || !random.chance(0.1)) return;
+    // Many like workers on one node wait for their turns, and are then served in batches.
+    const options = { ...optionsFor(this), node };
+    const crowd = Array.from({ length: CROWD }, () => new Connection(this.run, random, options));
+    await Promise.all(crowd.map((one) => this.#pop(one, random, words, seconds)));
+    for (const one of crowd) one.close();
+  }
+
+  async #pop(connection: Connection, random: Prng, words: Words, seconds: string): Promise<Result> {
+    const { keys } = this;
     const { isOpen } = connection;
     const endWatch = this.#watch(keys.filter((key) => words.includes(key)));
     const popping = connection.call(...words);
@@ -55,15 +68,17 @@ class Queues extends Spread {
     const result = await popping;
     const lastJobAt = endWatch();
     if (result.kind === 'unknown') this.#queue.doubtful.push(result);
-    if (!hasSucceeded(result)) return;
+    if (!hasSucceeded(result)) return result;
     if (result.value === null) {
       if (keys.every((key) => words.includes(key))) this.#timeouts.push(result);
-      return checkWait(this.run, result, 1000 * Number(seconds), lastJobAt);
+      checkWait(this.run, result, 1000 * Number(seconds), lastJobAt);
+      return result;
     }
     const job = String([result.value].flat(2).at(-1));
     this.#queue.taken.push(job);
     this.#takers.set(job, result);
     this.run.count('jobs taken from several queues');
+    return result;
   }
 
   /**
