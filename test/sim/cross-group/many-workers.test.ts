@@ -10,13 +10,13 @@ const TIMEOUT = 2;
 const READ_TIMEOUT = 7000;
 const STEP = 50;
 
-function slowCluster() {
-  const groups = threeGroups(SEED, [3, 1, 1]);
+function slowCluster(minimum = 50, sizes = [3, 1, 1]) {
+  const groups = threeGroups(SEED, sizes);
   const { network } = groups.s.simulation;
   const names = groups.s.nodes.map(({ machine }) => machine.name);
   for (const from of names)
     for (const to of names)
-      if (from !== to) network.setLatency(from, to, { ...network.options.latency, minimum: 50 });
+      if (from !== to) network.setLatency(from, to, { ...network.options.latency, minimum });
   return groups;
 }
 
@@ -25,10 +25,11 @@ const rotated = (i) => QUEUES.map((_, at) => QUEUES[(at + i) % 3]);
 const lpush = (job, i) => ['LPUSH', QUEUES[i % 3], job];
 
 /** Runs 40 workers, which repeat `pop`, and pushes a job at every so many steps for 20 seconds. */
-function work({ pop, push = lpush, every = 4, setup = [] }) {
+function work({ pop, push = lpush, every = 4, setup = [], greeting = ['PING'] }) {
   const { s, connect } = slowCluster();
   for (const words of setup) connect().call(...words);
   const workers = Array.from({ length: 40 }, () => ({ client: connect(), sent: 0, sentAt: 0 }));
+  for (const { client } of workers) client.call(...greeting);
   const pushed = [];
   let longest = 0;
   for (let step = 0; step < 30_000 / STEP; step++) {
@@ -54,14 +55,16 @@ const LOADS = {
   'BLMPOP with shuffled keys': {
     pop: (i) => ['BLMPOP', TIMEOUT, 3, ...rotated(i), 'RIGHT', 'COUNT', 1 + (i % 2)],
   },
-  BZPOPMIN: {
+  'BZPOPMIN with tracking': {
+    greeting: ['CLIENT', 'TRACKING', 'ON'],
     pop: () => ['BZPOPMIN', ...QUEUES, TIMEOUT],
     push: (job, i) => ['ZADD', QUEUES[i % 3], i, job],
   },
   BLMOVE: {
     pop: (i) => ['BLMOVE', 'b', `{a}${i}`, 'RIGHT', 'LEFT', TIMEOUT],
     push: (job) => ['LPUSH', 'b', job],
-    every: 40,
+    // Moves are not batched, so these links carry fewer than three in a second.
+    every: 20,
   },
   XREADGROUP: {
     setup: QUEUES.map((key) => ['XGROUP', 'CREATE', key, 'g', '$', 'MKSTREAM']),
@@ -124,6 +127,48 @@ t.test('nothing is popped for a worker that hangs up while its keys are read', a
   worker.close();
   s.pass(3000);
   t.same(exec(watcher, ['LLEN', 'a']), [1]);
+});
+
+t.test('no worker times out while jobs only change their queue', async (t) => {
+  const groups = slowCluster(120, [1, 1, 1]);
+  const { s, connect } = groups;
+  const [first, last] = [connect(s.leader(0)), connect(s.leader(2))];
+  for (let moment = 0; moment < 400; moment += 80) {
+    first.call('DEL', 'b');
+    last.call('RPUSH', 'a', ...Array(20).fill('job'));
+    const workers = crowd(groups);
+    s.pass(moment);
+    first.call('RPUSH', 'b', ...Array(20).fill('job'));
+    last.call('DEL', 'a');
+    t.equal(jobsIn(workers.map((worker) => worker.next())).length, 10, `after ${moment} ms`);
+  }
+});
+
+t.test('a backup does not hold workers whose first queue has jobs', async (t) => {
+  const groups = slowCluster();
+  const { s, connect } = groups;
+  connect().call('RPUSH', 'b', ...Array(40).fill('job'));
+  for (const i of [0, 1, 2])
+    t.notMatch(`${connect(s.leader(i), 6379).call('RAFT.SLOTS', 'PAUSE', 20_000)}`, /^-/);
+  const workers = crowd(groups);
+  s.pass(READ_TIMEOUT);
+  t.equal(jobsIn(workers.map(({ heard }) => heard)).length, 10);
+});
+
+t.test('an outage ends the waits that need its group together, and delays no others', async (t) => {
+  const { s, connect } = threeGroups(SEED);
+  connect().call('RPUSH', 'b', 'job');
+  s.leader(2).crash('kill');
+  s.pass(3000);
+  const workers = Array.from({ length: 140 }, () => connect());
+  for (const worker of workers) worker.send('BLMOVE', 'b', 'a', 'LEFT', 'LEFT', 1);
+  s.pass(10);
+  const spared = connect();
+  spared.send('BLMOVE', 'b', 'c', 'LEFT', 'LEFT', 1);
+  s.pass(2000);
+  t.same(spared.heard, ['job']);
+  s.pass(8000);
+  t.ok(workers.every(({ isClosed, heard }) => isClosed || heard.length === 1));
 });
 
 for (const fault of ['a group is cut off', 'workers hang up']) {

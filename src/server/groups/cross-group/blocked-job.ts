@@ -8,10 +8,10 @@ import type { UnblockWhy } from '../../proxy/protocol.ts';
 import { unblockedReply } from '../../proxy/resending.ts';
 import { listIn, textIn } from '../calls/own-commands.ts';
 import type { Done } from '../host.ts';
-import type { BatchClient } from './batch-client.ts';
+import { type BatchClient, batchKeyOf, wholeOf } from './batch-client.ts';
 import { type Job, type JobParts, persist } from './job.ts';
 import { PopBatch } from './pop-batch.ts';
-import { isNothing } from './recipes.ts';
+import { isNothing, isPop } from './recipes.ts';
 import { cancellable, type Result } from './result.ts';
 import type { Signal, Signals, Sleeper } from './signals.ts';
 import { withKeys } from './splitting.ts';
@@ -40,13 +40,18 @@ export class BlockedJob implements Sleeper, BatchClient {
   readonly #turns: Turns<BatchClient>;
   /** Names its keys; null: its attempts need not take turns with others'. */
   readonly line: string | null;
+  readonly batchKey: string;
   /** Those that have woken it since its last attempt began, and those that this attempt answers. */
-  #woken: Set<Signal> = new Set();
-  #answering: Set<Signal> = new Set();
+  readonly #woken: Set<Signal> = new Set();
+  readonly #answering: Set<Signal> = new Set();
   /** Set only for an attempt that begins the moment that a push is reported. */
   #pushedKey: string | undefined;
   #isTrying = true;
   #hasTurn = false;
+  /** It has given its attempt up, to wait for another turn. */
+  #isYielding = false;
+  /** A client that has run a batch keeps its turn, or overdue ones could make way for each other forever. */
+  #hasBatched = false;
   isStalled = false;
   isInBatch = false;
   #timer: Timer | null = null;
@@ -66,6 +71,7 @@ export class BlockedJob implements Sleeper, BatchClient {
     for (const signal of this.#signals) signal.add(this);
     this.#turns = signals.turns;
     if (job.pending.timeOffset !== undefined) parts.host.time.listeners.add(this.#timeAdvanced);
+    this.batchKey = batchKeyOf(job);
     const takesLocks = command.kind === 'write' && job.plan.parts.size > 1;
     this.line = takesLocks ? JSON.stringify([db, ...[...keys].sort()]) : null;
   }
@@ -118,14 +124,14 @@ export class BlockedJob implements Sleeper, BatchClient {
   leaveBatch(reply?: Reply): void {
     this.isInBatch = false;
     if (reply === undefined && !this.#givesUp()) this.#try();
-    else this.#leaveLine(reply ?? null);
+    else this.leaveLine(reply ?? null);
   }
 
   foundEmpty(): void {
-    if (!this.job.pending.hasWaited) this.#leaveLine(null);
+    if (!this.job.pending.hasWaited) this.leaveLine(null);
   }
 
-  #leaveLine(reply: Reply): void {
+  leaveLine(reply: Reply): void {
     if (this.line !== null && this.#turns.cancel(this.line, this)) this.#tried(reply);
   }
 
@@ -165,45 +171,82 @@ export class BlockedJob implements Sleeper, BatchClient {
   readonly #givesUp = (): boolean =>
     this.#unblocked !== null || (this.job.pending.hasWaited && this.#timeLeft <= 0);
 
-  readonly #choose = (alone: Steps<Result>): Steps<Result> =>
-    cancellable(this.#batchOr(alone), () => this.#unblocked !== null);
+  readonly #isEnding = (): boolean => !this.job.pending.hasWaited && this.#timeLeft < STALL_TIME;
 
-  /** Overdue clients must not all try on their own, since they would compete for a few elements. */
-  #batchOr(alone: Steps<Result>): Steps<Result> {
-    const { line, job } = this;
-    const isOverdue = this.isStalled && !job.pending.hasWaited && this.#timeLeft <= 0;
-    if (line === null || !isOverdue || !this.#hasTurn || !this.#turns.claimBatch(line, this))
-      return alone;
+  get isOverdue(): boolean {
+    return this.isStalled && !this.job.pending.hasWaited && this.#timeLeft <= 0;
+  }
+
+  readonly #choose = (alone: Steps<Result>): Steps<Result> => {
+    const { line } = this;
+    const takesTurns = line !== null && this.#hasTurn;
+    if (takesTurns && this.isOverdue && this.#turns.claimBatch(line, this))
+      return cancellable(this.#batch(line, alone), () => this.#unblocked !== null);
+    return cancellable(alone, (isAboutToWrite) => {
+      if (this.#unblocked !== null) return true;
+      this.#isYielding = takesTurns && isAboutToWrite && this.#wouldCompete(line);
+      return this.#isYielding;
+    });
+  };
+
+  /** When round trips are slow, attempts that lock a key only to find it empty delay all others. */
+  #wouldCompete(line: string): boolean {
+    const { job } = this;
+    if (this.#hasBatched) return false;
+    if (this.isOverdue) return !this.#turns.claimBatch(line, this);
+    const isSlowPop = this.isStalled && isPop(wholeOf(job).command);
+    // Ordered attempts lock their key exclusively, so even a long queue serves only one at a time.
+    const { isOrdered, backlog } = job.transaction;
+    return isSlowPop && this.#turns.isCrowded(line, isOrdered ? 0 : backlog);
+  }
+
+  #batch(line: string, alone: Steps<Result>): Steps<Result> {
     const { table } = this.#parts.host;
+    this.#hasBatched = true;
     const waiting = (): BatchClient[] => this.#turns.waiting(line);
     return this.#blocking.type === 'stream'
-      ? streamBatch(table, job, waiting, alone)
-      : new PopBatch(table, job, waiting).steps(alone);
+      ? streamBatch(table, this.job, waiting, alone)
+      : new PopBatch(table, this.job, waiting).steps(alone, {
+          running: () => this.#turns.running(line),
+          release: () => this.#turns.releaseBatch(line, this),
+        });
   }
 
   attempt(): void {
     this.#hasTurn = true;
-    this.#answering = this.#woken;
-    this.#woken = new Set();
-    const ended: Done = (reply) => {
-      // In an outage, clients must not time out one after the other.
-      const backlog = isError(reply) ? Number.POSITIVE_INFINITY : this.job.transaction.backlog;
-      this.#endTurn(backlog);
-      const isOfType = isError(reply) && reply.text.startsWith('WRONGTYPE');
-      if (isOfType && this.job.pending.hasWaited && this.#blocking.noticesDeletion !== true)
-        this.#tryRightTypes();
-      else this.#tried(reply);
-    };
-    this.job.run(ended, {
+    for (const signal of this.#woken) this.#answering.add(signal);
+    this.#woken.clear();
+    this.job.run(this.#attempted, {
       pushedKey: this.#pushedKey,
       givesUp: this.#givesUp,
+      isEnding: this.#isEnding,
       choose: this.#choose,
     });
   }
 
+  readonly #attempted: Done = (reply) => {
+    const { line, job } = this;
+    const yields = this.#isYielding && !this.#givesUp();
+    this.#isYielding = false;
+    if (yields) {
+      job.transaction.isOrdered = false;
+      for (const signal of this.#answering) this.#woken.add(signal);
+    }
+    // In an outage, clients must not time out one after the other.
+    if (isOutage(reply) && line !== null)
+      for (const client of this.#turns.waiting(line))
+        if (client.isOverdue && client.batchKey === this.batchKey) client.leaveLine(reply);
+    this.#endTurn(isOutage(reply) ? Number.POSITIVE_INFINITY : job.transaction.backlog);
+    const isOfType = isError(reply) && reply.text.startsWith('WRONGTYPE');
+    if (yields) this.#try();
+    else if (isOfType && job.pending.hasWaited && this.#blocking.noticesDeletion !== true)
+      this.#tryRightTypes();
+    else this.#tried(reply);
+  };
+
   /** As in Redis, a key that gets another type while the client waits counts as empty. */
   #tryRightTypes(): void {
-    const job = this.job;
+    const { job } = this;
     const { work } = job;
     const whole = work.operations[0] as Operation;
     const keys = this.#blocking.keys(job.request);
@@ -247,10 +290,7 @@ export class BlockedJob implements Sleeper, BatchClient {
     this.#timer?.cancel();
     if (!isNothing(reply)) {
       // Workers exit on errors, but survive a lost connection.
-      const isOutage =
-        isError(reply) &&
-        (outcomeOf(reply) === 'unknown' || /^(TRYAGAIN|CLUSTERDOWN|NOTLEADER) /.test(reply.text));
-      this.#finish(isOutage ? interruption() : reply);
+      this.#finish(isOutage(reply) ? interruption() : reply);
       return;
     }
     // An attempt that was given up has not shown that the keys are empty.
@@ -298,6 +338,11 @@ export class BlockedJob implements Sleeper, BatchClient {
     if (this.#blocking.type !== 'stream')
       for (const signal of new Set([...this.#answering, ...this.#woken])) signal.wake();
   }
+}
+
+function isOutage(reply: Reply): boolean {
+  if (!isError(reply)) return false;
+  return outcomeOf(reply) === 'unknown' || /^(TRYAGAIN|CLUSTERDOWN|NOTLEADER) /.test(reply.text);
 }
 
 /** From the reply of XINFO STREAM, which is an error for a missing key. */

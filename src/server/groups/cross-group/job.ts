@@ -54,6 +54,8 @@ interface Persistence {
 export interface Wake extends Pick<Persistence, 'givesUp'> {
   /** The key that has just got an element. */
   readonly pushedKey?: string | undefined;
+  /** Whether the client would time out on this attempt's word alone, before a signal could wake it. */
+  readonly isEnding?: () => boolean;
   /** Returns the steps to run in place of each ordinary attempt. */
   readonly choose?: (alone: Steps<Result>) => Steps<Result>;
 }
@@ -151,7 +153,7 @@ export class Job {
   }
 
   /** Runs it without blocking. */
-  run(done: Done, { pushedKey, givesUp, choose }: Wake = {}): void {
+  run(done: Done, { pushedKey, givesUp, isEnding, choose }: Wake = {}): void {
     const { request } = this;
     if (isError(request)) {
       this.#parts.host.later(() => done(request));
@@ -163,26 +165,31 @@ export class Job {
       if (result.kind === 'failed' && result.error === LEVEL_TOO_LOW) this.#runByOldRules(done);
       else done(this.replyOf(result));
     };
-    const attempt =
-      choose === undefined ? this.#attempt : (): Steps<Result> => choose(this.#attempt());
+    const attempt = (): Steps<Result> => {
+      const alone = this.#attempt(isEnding);
+      return choose?.(alone) ?? alone;
+    };
     persist(this.#parts, this.pending, attempt, ended, {
       transaction: this.transaction,
       givesUp,
     });
   }
 
-  readonly #attempt = (): Steps<Result> => {
+  #attempt(isEnding: Wake['isEnding']): Steps<Result> {
     const { refusal, transaction, work } = this;
     this.refusal = null;
     if (refusal !== null) return transaction.failed(this.plan, refusal);
     const [only] = work.operations;
     if (only === undefined || isExec(this.pending.command.name)) return transaction.run(work);
-    const recipe = new Recipe(this.#parts.host.table, transaction, only).steps(this.#pushedKey);
+    const recipe = new Recipe(this.#parts.host.table, transaction, only).steps(
+      this.#pushedKey,
+      isEnding,
+    );
     this.#pushedKey = undefined;
     return recipe !== null && transaction.plan(work).parts.size > 1
       ? recipe
       : transaction.run(work);
-  };
+  }
 
   /** During an upgrade, a script on one slot still runs in a group of an earlier level. */
   #runByOldRules(done: Done): void {

@@ -1,7 +1,7 @@
 import type { Blocking } from '../../../commands/command.ts';
 import type { CommandTable } from '../../../commands/command-table.ts';
 import { isError } from '../../../resp/reply.ts';
-import { type BatchClient, mayShare, wholeOf } from './batch-client.ts';
+import { type BatchClient, batchKeyOf, wholeOf } from './batch-client.ts';
 import type { Job } from './job.ts';
 import { isNothing, isPop } from './recipes.ts';
 import { AGAIN, NOTHING, type Result } from './result.ts';
@@ -13,6 +13,13 @@ const MAX_ELEMENTS = 256;
 const MAX_BYTES = 500_000;
 /** The timeout of its locks, in election timeouts. A batch is only needed when round trips are slow. */
 const LOCK_TIMEOUT = 3;
+
+interface BatchLine {
+  /** The attempts on its keys, including this one. */
+  running(): number;
+  /** Lets the next overdue client begin. */
+  release(): void;
+}
 
 /**
  * One attempt of a blocked client, which also serves those that wait for their turns on the same keys. They
@@ -39,31 +46,55 @@ export class PopBatch {
     this.#unserved = this.#waiting();
   }
 
-  /** `alone` is the client's ordinary attempt. */
-  *steps(alone: Steps<Result>): Steps<Result> {
+  /** `alone` is the client's ordinary attempt, which takes fewer locks but can lose to a push or a pop. */
+  *steps(alone: Steps<Result>, line: BatchLine): Steps<Result> {
     const { transaction } = this.#job;
     const { command } = wholeOf(this.#job);
     const keys = this.#keys;
     const counts = this.#probes(command.group === 'list' ? 'llen' : 'zcard');
-    const found = yield* transaction.peek(
+    const found = yield* transaction.probe(
       this.#work([...counts, ...this.#probes('memory', 'usage')]),
     );
     if (found.kind !== 'done') return found;
     const { replies } = found;
     transaction.backlog = 0;
     if (!replies.some(Boolean)) return this.#distribute(NOTHING);
-    if (!isPop(command) || replies.some(isError)) return yield* alone;
+    const withoutBatch = (): Steps<Result> => {
+      if (Number(replies.find(Boolean)) > line.running()) line.release();
+      return alone;
+    };
+    const hasOnlyRivals = this.#alike().length === 0 && line.running() > 1;
+    if (!isPop(command) || replies.some(isError) || hasOnlyRivals) return yield* withoutBatch();
     for (const [i, key] of keys.entries())
       this.#elementBytes.set(key, Number(replies[keys.length + i]) / Number(replies[i]) || 0);
     const checks = counts.map((count) => ({ ...count, isCheck: true }));
-    const result = yield* transaction.runChecked(this.#work(checks), LOCK_TIMEOUT, (sizes) => {
-      const pops = this.#assign(new Map(keys.map((key, i) => [key, Number(sizes[i])])));
-      if (pops.length === 0) return NOTHING;
-      return { ...this.#work([...checks, ...pops]), isBatch: pops.length > 1 };
-    });
-    const own = this.#distribute(result);
+    let own = yield* this.#pop(checks, true);
     // The replies may have been too large together.
-    return own.kind === 'failed' && this.#served.length > 0 ? yield* alone : own;
+    if (own.kind === 'failed' && this.#served.length > 0) own = yield* this.#pop(checks, false);
+    if (own.kind !== 'paused') return own;
+    // A backup pauses only writes that lock.
+    transaction.isOrdered = false;
+    return yield* withoutBatch();
+  }
+
+  *#pop(checks: readonly Operation[], takesOthers: boolean): Steps<Result> {
+    this.#served.length = 0;
+    const result = yield* this.#job.transaction.runChecked(
+      this.#work(checks),
+      LOCK_TIMEOUT,
+      (sizes) => {
+        const left = new Map(this.#keys.map((key, i) => [key, Number(sizes[i])]));
+        const pops = this.#assign(left, takesOthers ? this.#alike() : []);
+        if (pops.length === 0) return NOTHING;
+        return { ...this.#work([...checks, ...pops]), isBatch: pops.length > 1 };
+      },
+    );
+    return this.#distribute(result);
+  }
+
+  #alike(): BatchClient[] {
+    const own = batchKeyOf(this.#job);
+    return this.#waiting().filter(({ batchKey }) => batchKey === own);
   }
 
   #probes(...words: readonly string[]): Operation[] {
@@ -75,7 +106,7 @@ export class PopBatch {
   }
 
   /** Gives each client the first of its keys that has an element left. `left` is counted under the locks. */
-  #assign(left: Map<string, number>): Operation[] {
+  #assign(left: Map<string, number>, others: readonly BatchClient[]): Operation[] {
     const pops: Operation[] = [];
     const total = { elements: 0, bytes: 0 };
     const add = (job: Job): boolean => {
@@ -94,7 +125,7 @@ export class PopBatch {
       return true;
     };
     if (!add(this.#job)) return pops;
-    for (const client of this.#waiting().filter(({ job }) => mayShare(this.#job, job))) {
+    for (const client of others) {
       if (!add(client.job)) break;
       client.joinBatch();
       this.#served.push(client);

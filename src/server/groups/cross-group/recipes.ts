@@ -30,8 +30,8 @@ export class Recipe {
     this.#keys = whole.keys.map(({ key }) => key);
   }
 
-  /** Null: the command has no recipe. `pushedKey` has just woken its client. */
-  steps(pushedKey?: string): Steps<Result> | null {
+  /** Null: the command has no recipe. See `Wake` in job.ts for the arguments. */
+  steps(pushedKey?: string, isEnding?: () => boolean): Steps<Result> | null {
     const { name } = this.#whole.command;
     if (name === 'raft.version') return this.#transaction.peek({ operations: [this.#whole] });
     if (name === 'msetnx') return this.#setIfAbsent();
@@ -39,7 +39,7 @@ export class Recipe {
     if (name === 'xreadgroup') return this.#readGroups();
     if (/^(b?lmove|b?rpoplpush|raft\.unmove)$/.test(name)) return this.#moveElement();
     if (!isPop(this.#whole.command)) return null;
-    return pushedKey === undefined ? this.#popFirst() : this.#popPushed(pushedKey);
+    return pushedKey === undefined ? this.#popFirst(isEnding) : this.#popPushed(pushedKey);
   }
 
   #step(words: readonly Word[]): Operation {
@@ -155,16 +155,14 @@ export class Recipe {
   }
 
   /** Pops from the first key that exists, under shared locks on the empty ones before it. */
-  *#popFirst(): Steps<Result> {
+  *#popFirst(isEnding?: () => boolean): Steps<Result> {
     const keys = this.#keys;
-    const { group, blocking } = this.#whole.command;
+    const { group } = this.#whole.command;
     const probe = this.#work(
       keys.map((key) => this.#step([group === 'list' ? 'llen' : 'zcard', key])),
     );
-    let found = yield* this.#transaction.peek(probe);
     // A client that goes on to wait is woken by whatever the reads have missed.
-    if (blocking === undefined && found.kind === 'done' && !found.replies.some(Boolean))
-      found = yield* this.#transaction.run(probe);
+    const found = yield* this.#transaction.probe(probe, isEnding);
     if (found.kind !== 'done') return found;
     const first = found.replies.findIndex(Boolean);
     this.#transaction.backlog = Number(found.replies[first]) || 0;

@@ -50,16 +50,21 @@ export function* aborted(attempt: Attempt<GroupPart, GroupAnswer>, result: Resul
   return result;
 }
 
-/** Lets an attempt be given up for as long as it has only read. */
-export function* cancellable(steps: Steps<Result>, isCancelled: () => boolean): Steps<Result> {
-  let hasOnlyRead = true;
+/** Lets an attempt be given up before each of its rounds, for as long as it has only read. */
+export function* cancellable(
+  steps: Steps<Result>,
+  isCancelled: (isAboutToWrite: boolean) => boolean,
+): Steps<Result> {
+  let writes = false;
   let next = steps.next([]);
   while (!next.done) {
-    if (hasOnlyRead && isCancelled()) {
-      steps.return(NOTHING);
-      return NOTHING;
+    if (!writes) {
+      writes = next.value.some(({ kind }) => kind !== 'read');
+      if (isCancelled(writes)) {
+        steps.return(NOTHING);
+        return NOTHING;
+      }
     }
-    hasOnlyRead &&= next.value.every(({ kind }) => kind === 'read');
     next = steps.next(yield next.value);
   }
   return next.value;

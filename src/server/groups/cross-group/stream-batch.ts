@@ -1,6 +1,6 @@
 import type { CommandTable } from '../../../commands/command-table.ts';
 import type { Reply } from '../../../resp/reply.ts';
-import { type BatchClient, mayShare, wholeOf } from './batch-client.ts';
+import { type BatchClient, batchKeyOf, wholeOf } from './batch-client.ts';
 import type { Job } from './job.ts';
 import { Recipe } from './recipes.ts';
 import type { Result } from './result.ts';
@@ -23,7 +23,7 @@ export function* streamBatch(
 ): Steps<Result> {
   const { keys, args } = wholeOf(job);
   const others = waiting()
-    .filter((client) => !client.job.pending.hasWaited && mayShare(job, client.job))
+    .filter((client) => !client.job.pending.hasWaited && client.batchKey === batchKeyOf(job))
     .slice(0, Math.floor(MAX_READS / keys.length));
   const parts = [job, ...others.map((client) => client.job)].map((one) =>
     new Recipe(table, job.transaction, wholeOf(one)).groupRead(),

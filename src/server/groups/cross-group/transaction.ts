@@ -154,6 +154,15 @@ export class Transaction {
     return (yield* this.#read(plan, false)) ?? AGAIN;
   }
 
+  /** Peeks at the sizes of keys. If all are empty and `mustBeSure`, they were so at one moment. */
+  *probe(work: Work, mustBeSure: () => boolean = () => true): Steps<Result> {
+    const found = yield* this.peek(work);
+    const isEmpty = found.kind === 'done' && !found.replies.some(Boolean);
+    return isEmpty && this.plan(work).parts.size > 1 && mustBeSure()
+      ? yield* this.run(work)
+      : found;
+  }
+
   /** Makes one round of a read without locks. */
   *readOnce(work: Work): Steps<Result> {
     const plan = this.plan(work);

@@ -5,16 +5,20 @@ const MAX_ATTEMPTS = 64;
 export interface Contender {
   /** Another client's batch is popping for it, so it keeps its place and gets no turn. */
   readonly isInBatch: boolean;
+  /** It cannot wait any longer. It begins out of turn, unless a batch is running that may take it. */
+  readonly isOverdue: boolean;
+  /** Clients with the same key can share a batch. */
+  readonly batchKey: string;
   /** Begins its turn, which {@link Turns.end} must follow. */
   attempt(): void;
 }
 
 class Line<Client> {
   readonly waiting: Set<Client> = new Set();
-  /** The waiting clients whose timeouts have passed. */
+  /** These are among the waiting clients. */
   readonly overdue: Set<Client> = new Set();
-  /** The one client that may run a batch for the others. */
-  batcher: Client | null = null;
+  /** The one client that may run a batch for the others, by batch key. */
+  readonly batchers: Map<string, Client> = new Map();
   running = 0;
   limit = 1;
 }
@@ -31,6 +35,7 @@ export class Turns<Client extends Contender> {
     const line = this.#lines.get(keys) ?? new Line();
     this.#lines.set(keys, line);
     line.waiting.add(client);
+    if (client.isOverdue) line.overdue.add(client);
     this.#advance(keys, line);
   }
 
@@ -48,28 +53,41 @@ export class Turns<Client extends Contender> {
     return true;
   }
 
-  /** Lets a waiting client begin out of turn, as soon as no batch is running. */
+  /** The client has become overdue. */
   hurry(keys: string, client: Client): void {
-    const line = this.#lines.get(keys);
-    if (line?.waiting.has(client) !== true) return;
-    line.overdue.add(client);
-    this.#advance(keys, line);
+    if (this.#lines.get(keys)?.waiting.has(client) === true) this.take(keys, client);
+  }
+
+  running(keys: string): number {
+    return this.#lines.get(keys)?.running ?? 0;
+  }
+
+  /** Whether more attempts are running than so many elements justify. */
+  isCrowded(keys: string, backlog: number): boolean {
+    return this.running(keys) > limitFor(backlog);
   }
 
   /** Returns whether the client may run batches for the rest of its turn. */
   claimBatch(keys: string, client: Client): boolean {
-    const line = this.#lines.get(keys) as Line<Client>;
-    line.batcher ??= client;
-    return line.batcher === client;
+    const { batchers } = this.#lines.get(keys) as Line<Client>;
+    if (!batchers.has(client.batchKey)) batchers.set(client.batchKey, client);
+    return batchers.get(client.batchKey) === client;
+  }
+
+  /** Lets the next overdue client begin. */
+  releaseBatch(keys: string, client: Client): void {
+    const line = this.#lines.get(keys);
+    if (line === undefined) return;
+    if (line.batchers.get(client.batchKey) === client) line.batchers.delete(client.batchKey);
+    this.#advance(keys, line);
   }
 
   /** `backlog`: the elements that the attempt has seen. */
   end(keys: string, client: Client, backlog: number): void {
     const line = this.#lines.get(keys) as Line<Client>;
     line.running--;
-    if (line.batcher === client) line.batcher = null;
-    line.limit = Math.max(1, Math.min(Math.floor(backlog / ELEMENTS_PER_ATTEMPT), MAX_ATTEMPTS));
-    this.#advance(keys, line);
+    line.limit = limitFor(backlog);
+    this.releaseBatch(keys, client);
   }
 
   #advance(keys: string, line: Line<Client>): void {
@@ -77,15 +95,12 @@ export class Turns<Client extends Contender> {
       if (line.running >= line.limit) break;
       this.#begin(line, client);
     }
-    for (const client of line.overdue) {
-      if (line.batcher !== null) break;
-      this.#begin(line, client);
-    }
+    for (const client of line.overdue) this.#begin(line, client);
     this.#dropIfIdle(keys, line);
   }
 
   #begin(line: Line<Client>, client: Client): void {
-    if (client.isInBatch) return;
+    if (client.isInBatch || (client.isOverdue && line.batchers.has(client.batchKey))) return;
     line.waiting.delete(client);
     line.overdue.delete(client);
     line.running++;
@@ -96,4 +111,8 @@ export class Turns<Client extends Contender> {
     if (line.running + line.waiting.size === 0 && this.#lines.get(keys) === line)
       this.#lines.delete(keys);
   }
+}
+
+function limitFor(backlog: number): number {
+  return Math.max(1, Math.min(Math.floor(backlog / ELEMENTS_PER_ATTEMPT), MAX_ATTEMPTS));
 }

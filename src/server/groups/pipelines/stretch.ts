@@ -97,7 +97,7 @@ export function firstStretch(
   return { commands, operations, slots, groups, bytes, isWrite, roundTrips: trips.count, key };
 }
 
-export function isAlike(one: PendingReply, other: PendingReply): boolean {
+function isAlike(one: PendingReply, other: PendingReply): boolean {
   const hasSameModes = ((one.observation ^ other.observation) & MODES) === 0;
   return hasSameModes && one.user === other.user && one.protocol === other.protocol;
 }
