@@ -81,6 +81,24 @@ async function rebalance(cluster, spared) {
   return kills;
 }
 
+/** Waits until every client has reached all lists. A failure names those that have not. */
+function goOn(clients) {
+  const since = Date.now();
+  const isGood = ({ start, error }) => start > since && error === null;
+  const check = () => {
+    const stuck = clients
+      .filter(({ calls }) => calls.slice(-LISTS).filter(isGood).length < LISTS)
+      .map(({ name, calls }) => ({
+        name,
+        idleMs: Date.now() - calls.at(-1)?.end,
+        lastError: calls.findLast(({ error }) => error !== null)?.error,
+      }));
+    if (stuck.length > 0) throw new Error(JSON.stringify(stuck));
+    return true;
+  };
+  return eventually('every client to reach all lists', check, 60_000);
+}
+
 async function checkLists(t, appenders, plain, kills) {
   for (const { name, calls } of appenders) {
     const lists = Array.from({ length: LISTS }, (_, i) => plain.lrange(`${name}:${i}`, 0, -1));
@@ -146,22 +164,15 @@ t.test(
       ...(hasRedisPy ? [redisPy(cluster.ports)] : []),
     ];
     const jobs = repeat((number) => queue.add('job', number).then(() => sleep(30)));
-    const all = [...appenders, jobs];
-    const goOn = async () => {
-      const since = Date.now();
-      const hasGoneOn = ({ calls }) =>
-        calls.slice(-LISTS).filter(({ start, error }) => start > since && error === null).length ===
-        LISTS;
-      await eventually(
-        'every client to reach all lists',
-        async () => all.every(hasGoneOn) || undefined,
-        60_000,
-      );
-    };
+    const all = [...appenders, { name: 'BullMQ', ...jobs }];
+    // After a failure, a call may never end.
+    t.teardown(() => {
+      for (const { stop } of all) stop();
+    });
 
-    await goOn();
+    await goOn(all);
     const kills = await rebalance(cluster, home);
-    await goOn();
+    await goOn(all);
     await Promise.all(all.map(({ stop }) => stop()));
 
     await checkLists(t, appenders, plain, kills);
