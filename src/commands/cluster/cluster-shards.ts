@@ -1,7 +1,7 @@
 import { isError, MapReply, type Reply } from '../../resp/reply.ts';
 import type { LocalCommand } from '../command.ts';
 import type { ClusterNode } from '../local.ts';
-import { clusterLayout, isAlive } from './layout.ts';
+import { isAlive, routingLayout } from './layout.ts';
 
 export const clusterShards: LocalCommand = {
   kind: 'local',
@@ -15,7 +15,7 @@ export const clusterShards: LocalCommand = {
   syntax: '',
   tips: ['nondeterministic_output'],
   run(context) {
-    const layout = clusterLayout(context);
+    const layout = routingLayout(context);
     if (isError(layout)) return layout;
     const { isSecure } = context.session;
     return layout.shards.map(

@@ -1,7 +1,7 @@
 import { isError, MapReply, type Reply } from '../../resp/reply.ts';
 import type { LocalCommand } from '../command.ts';
 import type { ClusterNode } from '../local.ts';
-import { clusterLayout, isAlive } from './layout.ts';
+import { isAlive, routingLayout } from './layout.ts';
 
 export const clusterSlots: LocalCommand = {
   kind: 'local',
@@ -16,7 +16,7 @@ export const clusterSlots: LocalCommand = {
   tips: ['nondeterministic_output'],
   deprecated: { since: '7.0.0', instead: 'CLUSTER SHARDS' },
   run(context) {
-    const layout = clusterLayout(context);
+    const layout = routingLayout(context);
     if (isError(layout)) return layout;
     const ranges = layout.shards.flatMap(({ slots, master, replicas }) => {
       // Clients read from any replica listed, and would wait for dead ones.

@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts';
 import { NO_NODE } from '../../base/ids.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
-import { normalized, type SlotRange } from '../../slots/ranges.ts';
+import { ALL_SLOTS, normalized, type SlotRange, without } from '../../slots/ranges.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import { type GroupRecord, heldBy } from '../../slots/state.ts';
 import type { LocalContext } from '../command.ts';
@@ -44,6 +44,14 @@ export function isAlive(node: ClusterNode): boolean {
 export function clusterLayout({ node, session }: LocalContext): Layout | ErrorReply {
   session.updateMode({ knowsCluster: true });
   return layoutOf(node, session.isSecure);
+}
+
+/** For clients that route by it. They would keep the gaps of an old map, since no redirect corrects those. */
+export function routingLayout(context: LocalContext): Layout | ErrorReply {
+  const { groups } = context.node;
+  const layout = clusterLayout(context);
+  const view = groups.isReplaying ? groups.shownView() : null;
+  return view !== null && without(ALL_SLOTS, view.state.ranges).length > 0 ? LOADING : layout;
 }
 
 export function layoutOf(node: LocalContext['node'], isSecure: boolean): Layout | ErrorReply {

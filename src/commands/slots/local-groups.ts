@@ -54,6 +54,8 @@ export interface LocalGroups {
   shownView(): SlotView | null;
   /** The group is sharded, but this node has not applied its slot map yet. */
   readonly isAwaited: boolean;
+  /** This node has started, and is applying the entries that were committed before. */
+  readonly isReplaying: boolean;
   isUnreachable(group: string): boolean;
   readonly moves: { list(): readonly MoveFacts[] };
   readonly admin: ClusterAdmin;

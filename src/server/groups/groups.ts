@@ -174,6 +174,11 @@ export class Groups implements LocalGroups {
     return this.store.isAwaited;
   }
 
+  get isReplaying(): boolean {
+    const { replica } = this.#host.node;
+    return !this.store.hasCaughtUp && replica !== null && replica.applied < replica.raft.commit;
+  }
+
   get alarms(): Alarm[] {
     const alarm = (code: Alarm['code'], text: string | null): Alarm[] =>
       text === null ? [] : [{ code, text }];
