@@ -1,4 +1,5 @@
 import { parseAddress } from '../../base/address.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { quoted } from '../../redis-files/problem.ts';
 import type { Address } from '../../world/world.ts';
 import { sleep } from '../connection.ts';
@@ -6,15 +7,16 @@ import { LOGIN_OPTIONS, loginOf, PASSWORD_VARIABLE, SOURCE_PASSWORD_VARIABLE } f
 import { readOptions } from '../options.ts';
 import { countText } from '../sizes.ts';
 import { type AdminCommand, type AdminTools, DONE, FAILED, UsageError } from '../tools.ts';
+import { indexDifferences } from './index-comparison.ts';
 import { KeyComparison } from './key-comparison.ts';
 import { Meter } from './meter.ts';
 import { Side } from './side.ts';
 
 const HELP = `balsa-admin compare [options] SOURCE TARGET
 
-Compares the keys, values, expiry times and functions of two running servers or clusters, each given
-as HOST:PORT of any node. Either may be balsa, Redis or Valkey. Nothing is written. A key that differs
-is looked at again a few times, in case it was just being changed.
+Compares the keys, values, expiry times, functions, search indexes and aliases of two running servers
+or clusters, each given as HOST:PORT of any node. Either may be balsa, Redis or Valkey. Nothing is
+written. What differs is looked at again a few times, in case it was just being changed.
 
   --user NAME              ACL user of TARGET; default: default
   --password WORD          its password; prefer the environment variable ${PASSWORD_VARIABLE}
@@ -87,7 +89,8 @@ class Comparison {
       await Promise.all(sides.map((side) => side.select(db)));
       await this.#database(db);
     }
-    await this.#libraries();
+    await Promise.all(sides.map((side) => side.select(0)));
+    await this.#definitions();
     const count = this.#differences;
     const found = count === 0 ? 'no difference' : countText(count, 'difference');
     const listed = count > MAX_LISTED ? ` (the first ${MAX_LISTED} are listed)` : '';
@@ -139,14 +142,49 @@ class Comparison {
     this.#suspects.clear();
   }
 
-  async #libraries(): Promise<void> {
+  async #definitions(): Promise<void> {
+    const doubts = new Set<string>();
+    const look = async (): Promise<string[]> => [
+      ...(await this.#libraries()),
+      ...(await this.#indexes(doubts)),
+    ];
+    let lines = await look();
+    for (const pause of RECHECK_MS) {
+      if (lines.length === 0) break;
+      await sleep(this.#tools.world, pause);
+      lines = await look();
+    }
+    for (const line of lines) this.#report(line);
+    for (const doubt of doubts) this.#meter.warn(doubt);
+  }
+
+  /** Adds to `doubts` what cannot be compared. */
+  async #indexes(doubts: Set<string>): Promise<string[]> {
+    try {
+      const sides = await Promise.all([this.#source.indexes(), this.#target.indexes()]);
+      for (const { name, listsAliases } of sides)
+        if (!listsAliases)
+          doubts.add(`${name} lacks FT.ALIASLIST, so an alias that only it has is not noticed`);
+      return await indexDifferences(...sides);
+    } catch (error) {
+      if (!/NOPERM/.test(messageOf(error))) throw error;
+      doubts.add(
+        `search indexes are not compared without +ft._list +ft.info +ft.aliaslist: ${messageOf(error)}`,
+      );
+      return [];
+    }
+  }
+
+  async #libraries(): Promise<string[]> {
+    const lines: string[] = [];
     const [a, b] = await Promise.all([this.#source.libraries(), this.#target.libraries()]);
     for (const name of new Set([...a.keys(), ...b.keys()])) {
       if (a.get(name) === b.get(name)) continue;
       const lacking = a.has(name) ? this.#target : this.#source;
       const what = a.has(name) && b.has(name) ? 'the code differs' : `missing on ${lacking.name}`;
-      this.#report(`function library ${quoted(name)}: ${what}`);
+      lines.push(`function library ${quoted(name)}: ${what}`);
     }
+    return lines;
   }
 
   #report(text: string): void {

@@ -6,6 +6,7 @@ import type { Address } from '../../world/world.ts';
 import { type Client, fieldsOf, listOf, textOf, Unreachable } from '../connection.ts';
 import type { Login } from '../login.ts';
 import { AdminError } from '../tools.ts';
+import { Indexes } from './index-comparison.ts';
 import { connectTo, type NodePlace, readLayout } from './layout.ts';
 
 const SCAN_KEYS = 500;
@@ -105,6 +106,10 @@ export class Side {
     return new Map(
       libraries.map((one) => [textOf(one.get('library_name')), textOf(one.get('library_code'))]),
     );
+  }
+
+  indexes(): Promise<Indexes> {
+    return new Indexes(this.name, this.#connections[0]).read();
   }
 
   close(): void {
