@@ -5,6 +5,7 @@
 
 /** Released modules of dist/src whose exports have moved, and where to. */
 export const MOVED = [
+  ['commands/load/source-command', '../search/replication/changes.js'],
   ['keyspace/keyspace', './active-expiry.js'],
   ['library/options', './command-line.js'],
   ['replica/log-space', './space/log-space.js'],

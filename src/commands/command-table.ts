@@ -65,6 +65,11 @@ export class CommandTable {
     return level !== undefined && level > this.#level();
   }
 
+  /** The command, or an error if it is above the feature level. It need not be in the table. */
+  admit<C extends Command>(command: C): C | LevelError {
+    return this.#isTooNew(command) ? new LevelError(command, this.#level()) : command;
+  }
+
   /** All commands in the order given, without sub-commands. */
   list(): readonly Command[] {
     return this.#commands;
@@ -123,7 +128,7 @@ export class CommandTable {
     const index = this.#subcommands.get(container);
     const found = index?.find(args.buffer, args.start(1), args.end(1));
     if (found === undefined) return unknownSubcommand(container, args);
-    return this.#isTooNew(found) ? new LevelError(found, this.#level()) : found;
+    return this.admit(found);
   }
 }
 

@@ -55,6 +55,13 @@ export const REPLICATION_PARAMETERS: {
     change: 'any-time',
     text: 'Redis Sentinels promote the replica with the lowest number, and never one with 0. Only a lone replica of a lone balsa server reports it; other nodes report 0.',
   },
+  replicaSearchIndexes: {
+    name: 'replica-search-indexes',
+    type: 'bool',
+    default: true,
+    change: 'any-time',
+    text: 'Take the search indexes of a followed server, and of the files that a new cluster starts with. With `no`, an index that balsa lacks is no obstacle, and you create the indexes yourself. Set it on all nodes.',
+  },
   replicaFieldTtls: {
     name: 'replica-field-ttls',
     type: 'bool',

@@ -58,6 +58,7 @@ export interface ReplicationSettings {
   readonly replTimeout: number;
   readonly replicaPriority: number;
   readonly replicaFieldTtls: boolean;
+  readonly replicaSearchIndexes: boolean;
 }
 
 /**

@@ -1,16 +1,18 @@
-import type { FeatureLevel } from '../base/feature-level.ts';
+import { type FeatureLevel, FOURTH_LEVEL } from '../base/feature-level.ts';
 import { PieceLoader } from '../commands/load/piece.ts';
 import type { Renames } from '../commands/policy/renames.ts';
+import { INDEX } from '../commands/search/catalog.ts';
 import type { Scripts } from '../lua/scripts.ts';
 import { beginsCommand } from './aof-reader.ts';
 import { type Contents, RdbCheck, type Target } from './check.ts';
 import type { InputFile } from './input.ts';
-import { type KeyCounts, ONE_GROUP, piecesOf, type RoutedPiece } from './pieces.ts';
+import { catalogPieces, type KeyCounts, ONE_GROUP, piecesOf, type RoutedPiece } from './pieces.ts';
 import { FileProblem, type Leniency, placeText, printable } from './problem.ts';
 import { isRdbHeader, RdbReader } from './rdb-reader.ts';
 import { Replay } from './replay.ts';
 import { NO_TIME, Scratch } from './scratch.ts';
 import { ScratchSource } from './scratch-source.ts';
+import { FileCatalog } from './search/file-catalog.ts';
 import { Window } from './window.ts';
 
 export interface ImportSetup extends Leniency, Target {
@@ -55,6 +57,7 @@ export class Import {
   readonly #quiet: Leniency;
   /** Null: the files hold no commands. */
   #replayed: Scratch | null = null;
+  #catalog: FileCatalog;
   #counts: readonly KeyCounts[] = [];
   #progress: () => number = () => 0;
 
@@ -62,11 +65,21 @@ export class Import {
     this.#files = files.filter(({ size }) => size > 0);
     this.#last = files.at(-1);
     this.#setup = setup;
-    this.#quiet = { skipsUnsupported: setup.skipsUnsupported, warn: () => {} };
+    this.#quiet = {
+      skipsUnsupported: setup.skipsUnsupported,
+      ignoresIndexes: true,
+      warn: () => {},
+    };
+    this.#catalog = new FileCatalog(setup);
   }
 
   get bytes(): number {
     return this.#files.reduce((sum, { size }) => sum + size, 0);
+  }
+
+  /** The number of search indexes, once all is read. */
+  get indexes(): number {
+    return this.#catalog.names(INDEX).length;
   }
 
   /** How far {@link pieces} are, from 0 to 1. */
@@ -76,6 +89,22 @@ export class Import {
 
   /** Reads everything. Throws a {@link FileProblem}. */
   *check(): Steps<Contents> {
+    const contents = yield* this.#readAll();
+    this.#finishCatalog();
+    return contents;
+  }
+
+  #finishCatalog(): void {
+    const { level = FOURTH_LEVEL } = this.#setup;
+    this.#catalog.finish();
+    if (level >= FOURTH_LEVEL) return;
+    const what = `loading search indexes at feature level ${level} (upgrade all nodes, and check raft.max-feature-level)`;
+    if (this.indexes > 0)
+      this.#catalog.refuse({ file: this.#files[0]?.path ?? '', offset: 0 }, what);
+    this.#catalog = new FileCatalog(this.#setup);
+  }
+
+  *#readAll(): Steps<Contents> {
     const [first, second] = this.#files;
     if (first !== undefined && isRdb(first)) {
       // Before a replay, the slots and deadlines of keys mean nothing yet.
@@ -86,6 +115,7 @@ export class Import {
         target,
         () => reader.window.offset / this.bytes,
       );
+      this.#catalog = reader.catalog;
       this.span.first = reader.time;
       const { offset } = reader.window;
       const rest = first.text(offset, 1);
@@ -101,7 +131,12 @@ export class Import {
   }
 
   /** After {@link check}, and only once. */
-  pieces(): Generator<RoutedPiece, void> {
+  *pieces(): Generator<RoutedPiece, void> {
+    yield* this.#recordPieces();
+    yield* catalogPieces(this.#catalog, this.#setup.routing);
+  }
+
+  #recordPieces(): Generator<RoutedPiece, void> {
     const { routing } = this.#setup;
     const scratch = this.#replayed;
     if (scratch === null) {
@@ -123,22 +158,34 @@ export class Import {
    */
   inOnePass(): { contents: Contents; pieces: Generator<RoutedPiece, boolean> } | null {
     const [file, second] = this.#files;
-    const { routing, scripts, warn } = this.#setup;
+    const { routing, scripts } = this.#setup;
     if (file === undefined || second !== undefined || routing.groups > 1 || !isRdb(file))
       return null;
     if (file.text(Math.max(0, file.size - RDB_END_BYTES), 1) !== RDB_END_MARK) return null;
     const reader = new RdbReader(file.source(), this.#setup);
     const check = new RdbCheck(reader, this.#setup, new Scratch(1, scripts));
     this.#progress = () => reader.window.offset / file.size;
-    function* pieces(path: string, size: number): Generator<RoutedPiece, boolean> {
-      yield* piecesOf(reader, routing, [], () => check.record());
-      const { offset } = reader.window;
-      if (offset === size) return true;
-      if (beginsCommand(file?.text(offset, 1).charCodeAt(0))) return false;
-      warn(`${placeText({ file: path, offset })}: ignored what follows the end of the RDB data`);
-      return true;
+    return { contents: check, pieces: this.#checkedPieces(file, reader, check) };
+  }
+
+  *#checkedPieces(
+    file: InputFile,
+    reader: RdbReader,
+    check: RdbCheck,
+  ): Generator<RoutedPiece, boolean> {
+    const { routing, warn } = this.#setup;
+    yield* piecesOf(reader, routing, [], () => check.record());
+    const { offset } = reader.window;
+    if (offset < file.size) {
+      if (beginsCommand(file.text(offset, 1).charCodeAt(0))) return false;
+      warn(
+        `${placeText({ file: file.path, offset })}: ignored what follows the end of the RDB data`,
+      );
     }
-    return { contents: check, pieces: pieces(file.path, file.size) };
+    this.#catalog = reader.catalog;
+    this.#finishCatalog();
+    yield* catalogPieces(this.#catalog, routing);
+    return true;
   }
 
   #resultOf(scratch: Scratch, drains: boolean): ScratchSource {
@@ -163,7 +210,7 @@ export class Import {
       const window = hasBase ? yield* this.#loadBase(file, scratch) : commandsOf(file);
       const mayBeTorn = dropsTornTail && file === this.#last;
       const setup = { file: file.path, mayBeTorn, skipsUnsupported, warn, now, until, renames };
-      const replay = new Replay(window, scratch, setup);
+      const replay = new Replay(window, scratch, setup, this.#catalog);
       while (replay.step()) yield (before + window.offset) / this.bytes;
       this.span.first ??= replay.firstTime;
       this.span.last = replay.time ?? this.span.last;

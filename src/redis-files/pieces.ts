@@ -1,4 +1,5 @@
-import { PIECE_PART, type Piece, WHOLE } from '../commands/load/piece.ts';
+import { PIECE_INDEX, PIECE_PART, type Piece, WHOLE } from '../commands/load/piece.ts';
+import { COMPLETE } from '../commands/search/replication/from-source.ts';
 import { Allowance } from '../keyspace/rdb/malformed.ts';
 import {
   RDB_DATABASE,
@@ -7,6 +8,7 @@ import {
   RDB_FUNCTION,
   RDB_IDLE,
   RDB_SIZES,
+  RDB_VERSION_7_0,
 } from '../keyspace/rdb/rdb-type.ts';
 import { Reader } from '../keyspace/rdb/reader.ts';
 import { Writer } from '../keyspace/rdb/writer.ts';
@@ -15,6 +17,7 @@ import type { RuleTable } from '../slots/placement.ts';
 import type { SlotView } from '../slots/slot-view.ts';
 import { FileProblem, placeText } from './problem.ts';
 import type { RdbReader } from './rdb-reader.ts';
+import type { FileCatalog } from './search/file-catalog.ts';
 import { MAX_HELD_BYTES } from './window.ts';
 
 /** A piece ends once its records take this much when unpacked: a few milliseconds of work. */
@@ -90,6 +93,22 @@ export function* piecesOf(
     if (builder.add(reader)) yield builder.take(reader.version);
   }
   for (const builder of builders) if (!builder.isEmpty) yield builder.take(reader.version);
+}
+
+/** Every group gets all search indexes. */
+export function* catalogPieces(
+  { items, isComplete }: FileCatalog,
+  { groups }: Routing,
+): Generator<RoutedPiece, void> {
+  const writer = new Writer(MAX_HELD_BYTES);
+  const records = isComplete ? [[COMPLETE, ''], ...items] : [...items];
+  for (const record of records) {
+    writer.byte(PIECE_INDEX);
+    for (const text of record) writer.text(text);
+    if (writer.size < PIECE_BYTES && record !== records.at(-1)) continue;
+    const bytes = writer.take();
+    for (let group = 0; group < groups; group++) yield { group, version: RDB_VERSION_7_0, bytes };
+  }
 }
 
 class PieceBuilder {

@@ -13,6 +13,8 @@ export class FileProblem extends Error {
 export interface Leniency {
   /** Values and commands that balsa lacks are left out with a warning, instead of being refused. */
   readonly skipsUnsupported: boolean;
+  /** Search indexes are left out, without a warning. */
+  readonly ignoresIndexes?: boolean;
   readonly warn: (text: string) => void;
 }
 
@@ -51,11 +53,16 @@ export function located(error: unknown, place: Place): unknown {
 }
 
 /** Refuses or reports something that balsa lacks. */
-export function unsupported(leniency: Leniency, place: Place, what: string): void {
+export function unsupported(
+  leniency: Leniency,
+  place: Place,
+  what: string,
+  otherRemedy = '',
+): void {
   if (!leniency.skipsUnsupported) {
     throw new FileProblem(
       `${placeText(place)}: balsa does not support ${what}. balsa-admin import ` +
-        '--skip-unsupported leaves it out',
+        `--skip-unsupported leaves it out${otherRemedy}`,
     );
   }
   leniency.warn(`${placeText(place)}: left out ${what}`);

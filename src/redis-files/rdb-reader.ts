@@ -1,6 +1,8 @@
 import { WHOLE } from '../commands/load/piece.ts';
+import { NOTE_NAME } from '../commands/search/replication/notes.ts';
 import type { StreamForm } from '../keyspace/rdb/decode-stream.ts';
 import { Allowance, demand, Malformed } from '../keyspace/rdb/malformed.ts';
+import { decodeModule } from '../keyspace/rdb/module.ts';
 import * as rdb from '../keyspace/rdb/rdb-type.ts';
 import { Reader } from '../keyspace/rdb/reader.ts';
 import { streamForm } from '../keyspace/stream/rdb.ts';
@@ -33,6 +35,7 @@ import {
   placeText,
   unsupported,
 } from './problem.ts';
+import { FileCatalog, OTHER_SEARCH_DATA, REDISEARCH } from './search/file-catalog.ts';
 import { type ByteSource, Window } from './window.ts';
 
 const HEADER_BYTES = 9;
@@ -41,14 +44,6 @@ const FIRST_WITH_CHECKSUM = 5;
 const MAX_AUX_BYTES = 64;
 const MIN_KEY_BYTES = 8;
 const LENGTH_32 = 0x80;
-
-const INDEXES = 'the definitions of search indexes: create them again with FT.CREATE';
-/** What search modules keep beside the keys. They write a record without strings if they have none. */
-const SEARCH_DATA: ReadonlyMap<string, string> = new Map([
-  ['ft_index0', INDEXES],
-  ['Vk-Search', INDEXES],
-  ['scdtype00', 'the dictionaries of FT.SPELLCHECK'],
-]);
 
 /** Whether a file that begins with this text is an RDB file, or an AOF with such a preamble. */
 export function isRdbHeader(start: string): boolean {
@@ -82,6 +77,8 @@ export class RdbReader {
   time: number | null = null;
   /** Redis or Valkey has written it. Known by then too. */
   isFromRedis = false;
+  /** Its search indexes. They precede the keys, so they are known by then too. */
+  readonly catalog: FileCatalog;
   readonly #file: string;
   readonly #size: number;
   readonly #leniency: Leniency;
@@ -98,6 +95,7 @@ export class RdbReader {
     this.#file = source.name;
     this.#size = source.size;
     this.#leniency = leniency;
+    this.catalog = new FileCatalog(leniency);
     this.window = new Window(source);
     this.bytes = this.window.buffer;
     this.version = this.#header();
@@ -226,10 +224,12 @@ export class RdbReader {
 
   #aux(): void {
     const { window } = this;
-    const isShort = skipString(window) + skipString(window) < MAX_AUX_BYTES;
+    const nameBytes = skipString(window);
+    const isShort = nameBytes + skipString(window) < MAX_AUX_BYTES;
     const reader = new Reader(window.buffer, window.mark + 1, window.at, new Allowance());
-    if (!isShort) return;
-    const name = reader.text();
+    const name = nameBytes < MAX_AUX_BYTES ? reader.text() : '';
+    if (name === NOTE_NAME) this.catalog.takeNote(reader.text(), this.place);
+    if (name === NOTE_NAME || !isShort) return;
     const number = Math.max(0, Number.parseInt(reader.text(), 10) || 0);
     if (name === 'repl-stream-db') this.streamDb = number;
     else if (name === 'ctime') this.time = number;
@@ -283,13 +283,18 @@ export class RdbReader {
       : this.#whole(keyWeight + weight);
   }
 
+  /** A search module that has nothing to keep may write a record without strings. */
   #moduleData(): void {
-    const name = readModuleName(this.window);
-    const hasNames = skipModuleItems(this.window) > 0;
-    const what = SEARCH_DATA.get(name);
-    if (what === undefined)
+    const { window, catalog, place } = this;
+    const name = readModuleName(window);
+    const hasNames = skipModuleItems(window, name === REDISEARCH) > 0;
+    const what = OTHER_SEARCH_DATA.get(name);
+    if (name === REDISEARCH) {
+      const record = new Reader(window.buffer, window.mark + 1, window.at, new Allowance());
+      if (hasNames) catalog.takeRediSearch(decodeModule(record), place);
+    } else if (what === undefined)
       this.#warn(`left out data that the module ${name} keeps beside the keys`);
-    else if (hasNames) this.#warn(`left out ${what}`);
+    else if (hasNames) catalog.refuse(place, what);
   }
 
   #string(keyWeight: number): boolean {

@@ -1,4 +1,5 @@
 import type { FieldDeadlineForm } from '../commands/load/local-replication.ts';
+import { NOTE_NAME } from '../commands/search/replication/notes.ts';
 import { type Crc64, crc64, NO_BYTES } from '../keyspace/rdb/crc64.ts';
 import {
   RDB_AUX,
@@ -17,6 +18,8 @@ export interface RdbHead {
   readonly time: number;
   /** The code of function libraries. */
   readonly libraries: readonly string[];
+  /** A note for each search index and alias. Undefined: the file does not tell which there are. */
+  readonly indexes?: readonly string[] | undefined;
 }
 
 /** Version 10 is what every server since Redis 7.0 loads. */
@@ -29,13 +32,18 @@ export function versionFor(form: FieldDeadlineForm, hasFieldDeadlines: boolean):
 export class RdbEnvelope {
   #sum: Crc64 = NO_BYTES;
 
-  head({ version, time, libraries }: RdbHead): Buffer {
+  head({ version, time, libraries, indexes }: RdbHead): Buffer {
     const writer = new Writer(MAX_HELD_BYTES);
     const isValkey = version === RDB_VERSION_VALKEY_9;
     writer.raw(isValkey ? 'VALKEY080' : `REDIS${String(version).padStart(4, '0')}`);
     writer.byte(RDB_AUX);
     writer.text('ctime');
     writer.text(String(Math.floor(time / 1000)));
+    for (const note of indexes === undefined ? [] : ['', ...indexes]) {
+      writer.byte(RDB_AUX);
+      writer.text(NOTE_NAME);
+      writer.text(note);
+    }
     for (const code of libraries) {
       writer.byte(RDB_FUNCTION);
       writer.text(code);

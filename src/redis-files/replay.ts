@@ -1,16 +1,12 @@
 import { asUnixMs } from '../base/ids.ts';
 import { refusalOf } from '../commands/budget.ts';
 import { arityError } from '../commands/command-table.ts';
-import {
-  hasFailed,
-  isAboutIndexes,
-  namesDeadline,
-  withoutIdleLimit,
-} from '../commands/load/source-command.ts';
+import { hasFailed, namesDeadline, withoutIdleLimit } from '../commands/load/source-command.ts';
 import type { Renames } from '../commands/policy/renames.ts';
+import { isAboutIndexes } from '../commands/search/replication/changes.ts';
 import { demand } from '../keyspace/rdb/malformed.ts';
 import type { Args } from '../resp/args.ts';
-import { type ErrorReply, isError } from '../resp/reply.ts';
+import { type ErrorReply, isError, OK } from '../resp/reply.ts';
 import { AofReader } from './aof-reader.ts';
 import { noSuchDatabase } from './check.ts';
 import {
@@ -23,6 +19,7 @@ import {
   unsupported,
 } from './problem.ts';
 import { NO_TIME, type Scratch } from './scratch.ts';
+import { FileCatalog } from './search/file-catalog.ts';
 import { Truncated, type Window } from './window.ts';
 
 /** Bytes of commands between two pauses. */
@@ -50,11 +47,18 @@ export class Replay {
   readonly #reader: AofReader;
   readonly #scratch: Scratch;
   readonly #setup: ReplaySetup;
+  readonly #catalog: FileCatalog;
   #db = 0;
   /** An open transaction: where it began, and its commands. */
   #multi: { readonly offset: number; readonly queued: Queued[] } | null = null;
 
-  constructor(window: Window, scratch: Scratch, setup: ReplaySetup) {
+  constructor(
+    window: Window,
+    scratch: Scratch,
+    setup: ReplaySetup,
+    catalog: FileCatalog = new FileCatalog(setup),
+  ) {
+    this.#catalog = catalog;
     this.#reader = new AofReader(window);
     this.#scratch = scratch;
     this.#setup = setup;
@@ -114,13 +118,11 @@ export class Replay {
 
   #run(given: Args, offset: number): void {
     const scratch = this.#scratch;
-    const command = scratch.table.resolve(given);
-    if ((isError(command) || command.group === 'search') && isAboutIndexes(given)) {
-      this.#setup.warn(
-        `${placeText(this.#place(offset))}: ${quoted(given.string(0))} is left out. Create search indexes after the import`,
-      );
+    if (isAboutIndexes(given)) {
+      this.#catalog.takeCommand(given, this.#db, this.#place(offset));
       return;
     }
+    const command = scratch.table.resolve(given);
     if (isError(command)) {
       this.#refuse(given, offset, null);
       return;
@@ -141,6 +143,8 @@ export class Replay {
       } catch (error) {
         reply = refusalOf(error);
       }
+      if (reply === OK && (name === 'flushall' || (name === 'flushdb' && this.#db === 0)))
+        this.#catalog.takeFlush();
       if (!hasFailed(reply)) return;
       // Redis before 7.0 logged a script also if it failed after a write.
       if (command.runsOthers !== true) this.#refuse(args, offset, reply);

@@ -25,6 +25,7 @@ import { refusalInOpenSlot } from '../commands/external/open-slots.ts';
 import { runRecorded } from '../commands/feed/recorder.ts';
 import { entryRefusal } from '../commands/follow/refusal.ts';
 import { awaitImporter } from '../commands/load/state.ts';
+import { sendEarlierIndexes } from '../commands/search/replication/level.ts';
 import { movedTo } from '../commands/slots/errors.ts';
 import { StepContext } from '../commands/step.ts';
 import { unwrappedCommand } from '../commands/transactions/wrappers.ts';
@@ -324,7 +325,9 @@ export class Applier {
     } else if (kind === ENTRY_LEVEL) {
       requireSupported(`entry ${index}`, unpackLevel(body));
       this.#keyspace.entryBytes = unpackLimit(body);
+      const before = this.#keyspace.level;
       this.#keyspace.raiseLevel(unpackLevel(body));
+      sendEarlierIndexes(this.#keyspace, before);
     } else if (kind === ENTRY_UNBLOCK) {
       const { id, how } = unpackUnblock(body);
       this.#waits.unblock(id, how);

@@ -1,6 +1,7 @@
 import { asUnixMs } from '../../src/base/ids.ts';
 import { PieceLoader } from '../../src/commands/load/piece.ts';
 import { Renames } from '../../src/commands/policy/renames.ts';
+import { installStagedIndexes } from '../../src/commands/search/replication/from-source.ts';
 import { digest } from '../../src/keyspace/digest.ts';
 import type { Contents } from '../../src/redis-files/check.ts';
 import { Import, type ImportSetup } from '../../src/redis-files/import.ts';
@@ -148,5 +149,6 @@ export function imported(
     if (problem !== null) throw new Error(`checked, but a piece holds ${problem}`);
     pieces.push(piece.bytes.length);
   }
+  for (const { scratch } of groups) installStagedIndexes(scratch.keyspace, true);
   return { groups, data: groups[0] as Dataset, contents: step.value, warnings, pieces };
 }

@@ -110,8 +110,10 @@ t.test('the data of a search module is reported only if it defines an index', as
   const unused = [247, idOf('scdtype00'), 2, 1, 2, 0, 0, 247, idOf('ft_index0'), 2, 1, 2, 0, 0];
   t.same(imported(file('REDIS0012', ...unused, 0, 'k', 'v')).warnings, []);
   const index = [247, idOf('ft_index0'), 2, 1, 2, 1, 5, 'books', 0];
-  const { data, warnings } = imported(file('REDIS0012', ...index, 0, 'k', 'v'));
-  t.match(warnings, [/left out the definitions of search indexes/]);
+  const { data, warnings } = imported(file('REDIS0012', ...index, 0, 'k', 'v'), {
+    skipsUnsupported: true,
+  });
+  t.match(warnings, [/left out the search indexes .*encoding version 3/]);
   t.equal(data.call('GET', 'k'), 'v');
 });
 

@@ -101,6 +101,8 @@ export const JSON_PARSERS: Readonly<Record<string, number>> = {
   'src/commands/scripting/libraries.ts': 2,
   'src/commands/search/catalog.ts': 2,
   'src/commands/search/contents/search-index.ts': 1,
+  'src/commands/search/replication/changes.ts': 1,
+  'src/commands/search/replication/notes.ts': 2,
   'src/commands/slots/carried-keys.ts': 1,
   'src/commands/slots/placement-entry.ts': 2,
   'src/commands/slots/slot-entry.ts': 1,

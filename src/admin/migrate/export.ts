@@ -29,7 +29,8 @@ import { Meter } from './meter.ts';
 const HELP = `balsa-admin export --from HOST:PORT [options] FILE
 
 Writes the keys and functions of a running cluster to FILE, as an RDB file that Redis 7.0 or later
-and Valkey load. The cluster keeps serving; later writes are not included.
+and Valkey load. The cluster keeps serving; later writes are not included. Only balsa reads the search
+indexes in the file. Users, loaded scripts, shared settings and placement rules are left out.
 
   --from HOST:PORT      a node. An export from the leader has every write acknowledged so far;
                         one from a follower may lack the most recent writes
@@ -167,6 +168,28 @@ function numbers({ sources }: Job, name: string): number[] {
   return sources.map(({ facts }) => Number(facts.get(name)));
 }
 
+function indexesOf({ sources }: Job): string[] | undefined {
+  const notes = sources[0]?.facts.get('indexes');
+  return Array.isArray(notes) ? notes.map(textOf) : undefined;
+}
+
+function reportLeftOut(tools: AdminTools, job: Job): void {
+  const counts = job.sources[0]?.facts.get('left_out');
+  // Releases up to 0.3 do not count them.
+  const kinds =
+    counts === undefined
+      ? [
+          'users, loaded scripts, shared settings, search indexes and placement rules, if there are any',
+        ]
+      : Array.from(fieldsOf(counts), ([kind, count]) => `${kind} (${count})`);
+  if (kinds.length > 0)
+    tools.error(`balsa-admin: note: the file leaves out ${kinds.join(', ')}. A backup has them`);
+  if ((indexesOf(job)?.length ?? 0) > 0)
+    tools.error(
+      'balsa-admin: note: only balsa reads the search indexes in the file. In Redis or Valkey, create them again',
+    );
+}
+
 async function write({ world }: AdminTools, job: Job): Promise<Written> {
   const { path, sources, meter } = job;
   const output = new Output(world.files, path);
@@ -174,7 +197,8 @@ async function write({ world }: AdminTools, job: Job): Promise<Written> {
     const envelope = new RdbEnvelope();
     const libraries = listOf(sources[0]?.facts.get('libraries')).map(textOf);
     const version = Math.max(...numbers(job, 'version'));
-    output.add(envelope.head({ version, time: Math.min(...numbers(job, 'time')), libraries }));
+    const time = Math.min(...numbers(job, 'time'));
+    output.add(envelope.head({ version, time, libraries, indexes: indexesOf(job) }));
     const keys = await copy(sources, (records) => {
       output.add(envelope.body(records));
       meter.show(() => `${sizeText(output.bytes)} written`);
@@ -214,6 +238,7 @@ function report(tools: AdminTools, job: Job, { bytes, keys }: Written): number {
   meter.finish(
     `${path}: ${countText(keys, 'key')}, RDB version ${version}, ${sizeText(bytes)}, ${meter.elapsed}`,
   );
+  reportLeftOut(tools, job);
   const any = (name: string, value: string): Source | undefined =>
     sources.find(({ facts }) => facts.get(name) === value);
   if (any('field_deadlines', 'yes') !== undefined) {

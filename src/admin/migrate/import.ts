@@ -194,11 +194,13 @@ class ImportRun {
     const expired = sum(contents.map((one) => one.expired));
     const repeated = sum(contents.map((one) => one.keys)) - keys;
     const libraries = Math.max(...contents.map((one) => one.libraries));
+    const indexes = Math.max(...sources.map(({ data }) => data.indexes));
     const parts = [
       `${countText(keys, 'key')} loaded`,
       ...(expired > 0 ? [`${expired} more had expired`] : []),
       ...(repeated > 0 ? [`${repeated} more came twice or expired meanwhile`] : []),
       ...(libraries > 0 ? [countText(libraries, 'function library', 'function libraries')] : []),
+      ...(indexes > 0 ? [countText(indexes, 'search index', 'search indexes')] : []),
       sizeText(sum(sources.map(({ data }) => data.bytes))),
       this.#meter.elapsed,
     ];

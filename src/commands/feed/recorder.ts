@@ -10,6 +10,8 @@ import { parseCommand } from '../../resp/command-parser.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import type { Call, DataCommand, RunContext } from '../command.ts';
 import { LIBRARY } from '../scripting/libraries.ts';
+import { SEARCH_ITEM } from '../search/item-names.ts';
+import { sendNote } from '../search/replication/notes.ts';
 import { keysOfCommand } from '../slots/keys-of.ts';
 import { unwrapped } from '../transactions/wrappers.ts';
 import { EffectWriter, MAX_EFFECT_BYTES, type Word } from './effect-writer.ts';
@@ -162,6 +164,7 @@ export class Recorder implements FeedRecorder, Call {
     const { keys, keyspace, out } = this;
     if (db === PROGRAMS_INDEX) {
       if (key.startsWith(LIBRARY)) this.#libraryChanged(key, how);
+      else if (key.startsWith(SEARCH_ITEM)) sendNote(out, keyspace, key, how === 'deleted');
       return;
     }
     const fields = this.expiredNames.length === 0 ? null : this.expiredNames.splice(0);

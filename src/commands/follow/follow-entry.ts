@@ -7,6 +7,7 @@ import type { CommandTable } from '../command-table.ts';
 import { entryExclusion } from '../load/exclusions.ts';
 import { emptyDatabases, emptyDataset, loadPiece } from '../load/load-entry.ts';
 import { loadState, setLoadState } from '../load/state.ts';
+import { adoptCopiedIndexes, installStagedIndexes } from '../search/replication/from-source.ts';
 import { readSourceItems, runSourceItems, type SourceItem } from './source-stream.ts';
 import { type FollowState, followState, noteLine, type Position, setFollowState } from './state.ts';
 
@@ -126,6 +127,7 @@ function promote(
   if (dropsEmptied === true) keyspace.deleteEmptiedHashes();
   setLoadState(keyspace, null);
   setFollowState(keyspace, null);
+  adoptCopiedIndexes(keyspace);
   return OK;
 }
 
@@ -151,6 +153,7 @@ function step(
     }
     case 'loaded':
       if (load?.id !== LOAD_ID || load.next !== operation.pieces) return null;
+      installStagedIndexes(keyspace, true);
       setLoadState(keyspace, null);
       return { position: operation.position };
     case 'stream': {

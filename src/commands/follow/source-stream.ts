@@ -8,13 +8,10 @@ import { arityError, type CommandTable, LevelError } from '../command-table.ts';
 import { beginEntry } from '../entry-budget.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
 import { runRecorded } from '../feed/recorder.ts';
-import {
-  hasFailed,
-  isAboutIndexes,
-  namesDeadline,
-  withoutIdleLimit,
-} from '../load/source-command.ts';
+import { hasFailed, namesDeadline, withoutIdleLimit } from '../load/source-command.ts';
 import type { LoadRequest } from '../scripting/function.ts';
+import { isAboutIndexes } from '../search/replication/changes.ts';
+import { sourceDefinition } from '../search/replication/from-source.ts';
 
 /** A command of a source's replication stream. `mark`: it only counts towards the offset. */
 export type SourceItem =
@@ -33,9 +30,7 @@ const NOT_DATA = new ErrorReply('ERR it is not a command on data');
 const MALFORMED = new ErrorReply('ERR malformed commands of a source');
 
 export function readSourceItem(table: CommandTable, given: Args): SourceItem | ErrorReply {
-  const command = table.resolve(given);
-  if ((isError(command) || command.group === 'search') && isAboutIndexes(given))
-    return { kind: 'mark' };
+  const command = isAboutIndexes(given) ? table.admit(sourceDefinition) : table.resolve(given);
   if (command instanceof LevelError) return command;
   if (isError(command)) return new ErrorReply('ERR unknown command');
   const wrong = arityError(command, given);

@@ -5,6 +5,7 @@ import { SLOT_LOCKED } from '../cross-group/scope.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { verbatim } from '../feed/key-effects.ts';
 import { dropAllIndexes } from '../search/catalog.ts';
+import { dropCopiedIndexes } from '../search/replication/from-source.ts';
 
 /** A database is emptied by creating another. */
 const STEPS_OF_A_DATABASE = 20_000;
@@ -26,11 +27,16 @@ function meetsLocks({ keyspace: { crossGroup, isFollowing } }: RunContext): bool
   return crossGroup.ledger.hasLocks && crossGroup.scope === null && !isFollowing;
 }
 
+function dropIndexes({ keyspace }: RunContext): void {
+  if (keyspace.isFollowing) dropCopiedIndexes(keyspace);
+  else dropAllIndexes(keyspace);
+}
+
 function runFlushdb(context: RunContext, how: FlushRequest): Reply {
   if (meetsLocks(context)) return SLOT_LOCKED;
   context.budget.spendSteps(STEPS_OF_A_DATABASE);
   const keys = context.db.flush();
-  if (context.db.index === 0) dropAllIndexes(context.keyspace);
+  if (context.db.index === 0) dropIndexes(context);
   if (how === 'async') context.stopwatch?.freesLazily?.(keys);
   return OK;
 }
@@ -39,7 +45,7 @@ function runFlushall(context: RunContext, how: FlushRequest): Reply {
   if (meetsLocks(context)) return SLOT_LOCKED;
   context.budget.spendSteps(context.keyspace.count * STEPS_OF_A_DATABASE);
   const keys = context.keyspace.clear();
-  dropAllIndexes(context.keyspace);
+  dropIndexes(context);
   if (how === 'async') context.stopwatch?.freesLazily?.(keys);
   return OK;
 }

@@ -9,6 +9,7 @@ import { type CommandLookup, type DataCommand, dataCommand, type RunContext } fr
 import { FLUSH_LIBRARIES, noteChange, noteFlush } from '../definitions/stamps.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { dropLibraries, keepLibrary, LIBRARY, listLibraries } from '../scripting/libraries.ts';
+import { dropStagedIndexes, installStagedIndexes } from '../search/replication/from-source.ts';
 import { entryExclusion } from './exclusions.ts';
 import { type Piece, PieceLoader } from './piece.ts';
 import { takeStagedLibraries } from './staged-libraries.ts';
@@ -92,6 +93,7 @@ function runStep(context: RunContext, table: CommandLookup, step: Step): Reply {
     case 'end':
       if (step.pieces !== state.next) return missing(state);
       if (keyspace.replaced.areKept) dropReplaced(context);
+      installStagedIndexes(keyspace, state.replaces === true);
       keyspace.programs.delete(PARTIAL_KEY, 0);
       setLoadState(keyspace, null);
       noteLoadDone(keyspace, step.id);
@@ -117,8 +119,10 @@ function begin(
   if (condition === 'empty' && state !== null) return BUSY;
   if (condition === 'empty' && servedKeys(context.keyspace) + libraries(context) > 0)
     return NOT_EMPTY;
-  makeWay(context, condition === 'replace' && context.keyspace.level >= FOURTH_LEVEL);
-  setLoadState(context.keyspace, { id, next: 0, founder });
+  const replaces =
+    (condition === 'replace' || condition === 'discard') && context.keyspace.level >= FOURTH_LEVEL;
+  makeWay(context, replaces && condition === 'replace');
+  setLoadState(context.keyspace, { id, next: 0, founder, ...(replaces && { replaces }) });
   return OK;
 }
 
@@ -177,6 +181,7 @@ export function emptyDataset({ keyspace, budget }: RunContext): void {
 
 export function emptyDatabases(keyspace: Keyspace): void {
   for (const database of keyspace.databases()) if (database.size > 0) database.flush();
+  dropStagedIndexes(keyspace);
   keyspace.programs.delete(PARTIAL_KEY, 0);
 }
 

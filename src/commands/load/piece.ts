@@ -1,4 +1,4 @@
-import { SECOND_LEVEL } from '../../base/feature-level.ts';
+import { FOURTH_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import { MAX_IDLE_SECONDS } from '../../keyspace/accesses.ts';
 import type { Database } from '../../keyspace/keyspace.ts';
@@ -33,6 +33,7 @@ import { isError } from '../../resp/reply.ts';
 import type { CommandLookup, RunContext } from '../command.ts';
 import { limitsOf } from '../limits/stored.ts';
 import type { LoadRequest } from '../scripting/function.ts';
+import { stageIndex } from '../search/replication/from-source.ts';
 import { PARTIAL_KEY } from './state.ts';
 
 /**
@@ -48,6 +49,8 @@ export const PART_MIDDLE = 2;
 export const PART_LAST = 3;
 /** Never written. */
 export const WHOLE = 0;
+/** From level 4 on: a record of two strings, an item of the search catalog and its text. */
+export const PIECE_INDEX = 201;
 
 /** A table that is made for all its keys at once need not grow; a larger one would be a long pause. */
 const MAX_RESERVED_KEYS: number = 2 ** 24;
@@ -131,6 +134,10 @@ export class PieceLoader {
         break;
       case RDB_FUNCTION:
         loadLibrary(this.#context, this.#table, reader.text());
+        break;
+      case PIECE_INDEX:
+        if (this.#context.keyspace.level < FOURTH_LEVEL) this.#key(type);
+        else stageIndex(this.#context.keyspace, reader.text(), reader.text());
         break;
       default:
         this.#key(type);

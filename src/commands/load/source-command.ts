@@ -27,11 +27,6 @@ export function namesDeadline(name: string, args: Args): boolean {
   return from !== undefined && (hasWord(args, from, 'PXAT') || hasWord(args, from, 'EXAT'));
 }
 
-/** A source's search indexes are not taken over. The documents that it deletes with one come as DEL. */
-export function isAboutIndexes(args: Args): boolean {
-  return /^_?ft\./i.test(args.string(0));
-}
-
 function hasWord(args: Args, from: number, word: string): boolean {
   for (let i = from; i < args.count; i++) if (args.is(i, word)) return true;
   return false;

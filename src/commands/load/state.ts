@@ -10,6 +10,8 @@ export interface LoadState {
   readonly next: number;
   /** The node whose files a new cluster starts with; 0: a client sends the pieces. */
   readonly founder: number;
+  /** From level 4 on: the sender has asked to replace what the cluster has. */
+  readonly replaces?: true;
 }
 
 /** The id of the last load that was completed. */

@@ -6,18 +6,22 @@ import { keepText, storedText } from '../acl/stored-users.ts';
 import { scopeOf } from '../cross-group/scope.ts';
 import { areTexts } from '../cross-group/terms-check.ts';
 import { noteChange } from '../definitions/stamps.ts';
-import { replying } from './errors.ts';
+import { refuse, replying } from './errors.ts';
+import { ALIAS, INDEX, SEARCH_ITEM } from './item-names.ts';
 import { readSchema } from './schema.ts';
 
-export const SEARCH_ITEM = 'search:';
-/** Holds the arguments of FT.CREATE after the name, as a JSON array. */
-export const INDEX = 'search:index:';
-/** Holds the name of an index. */
-export const ALIAS = 'search:alias:';
-/** Lists the keys above, sorted, as a JSON array. Absent if there are none. */
+export { ALIAS, INDEX, SEARCH_ITEM };
+
+/** Lists those keys, sorted, as a JSON array. Absent if there are none. */
 const ITEMS = 'search-items';
 
-function items(keyspace: Keyspace): string[] {
+/** Of indexes, and of aliases. Every write is compared with the prefixes of each index. */
+const MAX_NAMES = 1024;
+const MAX_NAME_BYTES = 512;
+/** The list of all names is rewritten. */
+export const CHANGE_STEPS = 500_000;
+
+export function catalogItems(keyspace: Keyspace): string[] {
   return JSON.parse(storedText(keyspace, ITEMS) ?? '[]');
 }
 
@@ -31,9 +35,19 @@ export function catalogVersion({ programs }: Keyspace): number {
 }
 
 export function namesOf(keyspace: Keyspace, kind: typeof INDEX | typeof ALIAS): string[] {
-  return items(keyspace)
+  return catalogItems(keyspace)
     .filter((item) => item.startsWith(kind))
     .map((item) => item.slice(kind.length));
+}
+
+/** Refuses a name that is too long, or one too many beside the existing `names`. */
+export function checkName(name: string, names: readonly string[], kind: string = INDEX): void {
+  if (name.length > MAX_NAME_BYTES)
+    refuse(`ERR the name of an index or alias is limited to ${MAX_NAME_BYTES} bytes`);
+  if (names.filter((other) => other !== name).length >= MAX_NAMES)
+    refuse(
+      `ERR there are already ${MAX_NAMES} ${kind === INDEX ? 'indexes' : 'aliases'}. Drop one first`,
+    );
 }
 
 /** The name of the index with this name or alias. */
@@ -45,7 +59,7 @@ export function resolveIndex(keyspace: Keyspace, name: string): string | undefin
 
 /** Sets or deletes an item without stamping it. */
 export function putSearchItem(keyspace: Keyspace, item: string, text: string | undefined): void {
-  const list = items(keyspace).filter((other) => other !== item);
+  const list = catalogItems(keyspace).filter((other) => other !== item);
   if (text === undefined) keyspace.programs.delete(item);
   else {
     keepText(keyspace, item, text);
@@ -61,12 +75,12 @@ export function changeItem(keyspace: Keyspace, item: string, text: string | unde
   noteChange(keyspace, item, text === undefined);
 }
 
-/** As in Redis, a flush takes the indexes along. That of a followed server does not know of them. */
+/** As in Redis, a flush takes the indexes along. Not so that of a followed server. */
 export function dropAllIndexes(keyspace: Keyspace): void {
   if (keyspace.isFollowing || keyspace.isImporting) return;
   // Across groups the home decides, or the others would drop what its transaction goes on to create.
   if (scopeOf(keyspace)?.isPrepared === true) return;
-  const all = items(keyspace);
+  const all = catalogItems(keyspace);
   keyspace.programs.delete(ITEMS, 0);
   for (const item of all) changeItem(keyspace, item, undefined);
 }

@@ -10,13 +10,13 @@ interface Declaration<Request> extends Omit<DataCommand, 'group' | 'parse' | 'ru
   run(context: RunContext, request: Request): Reply;
 }
 
-/** Replicas get no definitions: most Redis servers could not run them. */
+/** Replicas hear of definitions where these change: see `replication/notes.ts`. */
 export function searchCommand<Request>({ read, run, ...facts }: Declaration<Request>): DataCommand {
   return dataCommand<Request>({
     effect: null,
+    level: 3,
     ...facts,
     group: 'search',
-    level: 3,
     parse: (args) => replying(() => read(readStrings(args, 1))),
     run: (context, request) => replying(() => run(context, request)),
   });

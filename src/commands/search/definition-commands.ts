@@ -10,17 +10,19 @@ import {
   requireAllKeys,
   requireRights,
 } from './access.ts';
-import { ALIAS, changeItem, INDEX, namesOf, resolveIndex } from './catalog.ts';
+import {
+  ALIAS,
+  CHANGE_STEPS,
+  changeItem,
+  checkName,
+  INDEX,
+  namesOf,
+  resolveIndex,
+} from './catalog.ts';
 import { searchCommand } from './declare.ts';
 import { INDEX_EXISTS, refuse, UNKNOWN_INDEX } from './errors.ts';
 import { readSchema, type Schema } from './schema.ts';
 import { unknownArgument, Words } from './words.ts';
-
-/** Of indexes, and of aliases. Every write is compared with the prefixes of each index. */
-const MAX_NAMES = 1024;
-const MAX_NAME_BYTES = 512;
-/** The list of all names is rewritten. */
-const CHANGE_STEPS = 500_000;
 
 function define(
   { keyspace, budget }: RunContext,
@@ -29,12 +31,7 @@ function define(
   text: string,
 ): Reply {
   budget.spendSteps(CHANGE_STEPS);
-  if (name.length > MAX_NAME_BYTES)
-    refuse(`ERR the name of an index or alias is limited to ${MAX_NAME_BYTES} bytes`);
-  if (namesOf(keyspace, kind).filter((other) => other !== name).length >= MAX_NAMES)
-    refuse(
-      `ERR there are already ${MAX_NAMES} ${kind === INDEX ? 'indexes' : 'aliases'}. Drop one first`,
-    );
+  checkName(name, namesOf(keyspace, kind), kind);
   changeItem(keyspace, kind + name, text);
   return OK;
 }
@@ -43,6 +40,10 @@ function define(
 function permittedName(context: RunContext, use: IndexUse): string {
   permittedIndex(context, use);
   return resolveIndex(context.keyspace, use.index) ?? refuse(UNKNOWN_INDEX);
+}
+
+function aliasesOf({ keyspace }: RunContext, index: string): string[] {
+  return namesOf(keyspace, ALIAS).filter((alias) => storedText(keyspace, ALIAS + alias) === index);
 }
 
 export const ftCreate: DataCommand = searchCommand<{
@@ -111,9 +112,7 @@ export const ftDropIndex: DataCommand = searchCommand<IndexUse>({
   run(context, use) {
     const { keyspace, budget } = context;
     const name = permittedName(context, use);
-    const aliases = namesOf(keyspace, ALIAS).filter(
-      (alias) => storedText(keyspace, ALIAS + alias) === name,
-    );
+    const aliases = aliasesOf(context, name);
     budget.spendSteps((1 + aliases.length) * CHANGE_STEPS);
     if (use.writes === true) deleteDocuments(context, use);
     for (const alias of aliases) changeItem(keyspace, ALIAS + alias, undefined);
@@ -218,6 +217,25 @@ export const ftAliasDel: DataCommand = searchCommand({
     context.budget.spendSteps(CHANGE_STEPS);
     changeItem(context.keyspace, ALIAS + alias, undefined);
     return OK;
+  },
+});
+
+export const ftAliasList: DataCommand = searchCommand({
+  name: 'ft.aliaslist',
+  kind: 'read',
+  level: 4,
+  arity: 2,
+  flags: ['readonly'],
+  usesIndex: 'definition',
+  since: '8.10.0',
+  summary: 'Returns the aliases of an index.',
+  complexity: 'O(N) for N aliases of all indexes',
+  syntax: 'index',
+  read: ([index = '']) => ({ command: 'ft.aliaslist', index }),
+  run(context, use) {
+    context.budget.spendSteps(CHANGE_STEPS);
+    if (permittedName(context, use) !== use.index) refuse(UNKNOWN_INDEX);
+    return new SetReply(aliasesOf(context, use.index));
   },
 });
 

@@ -5,6 +5,7 @@ import { searchCommand } from './declare.ts';
 import {
   ftAliasAdd,
   ftAliasDel,
+  ftAliasList,
   ftAliasUpdate,
   ftCreate,
   ftDropIndex,
@@ -68,4 +69,5 @@ export const searchCommands: readonly Command[] = [
   ftAliasAdd,
   ftAliasUpdate,
   ftAliasDel,
+  ftAliasList,
 ];

@@ -77,6 +77,11 @@ export class ModuleReader {
     return this.#item(ITEM_UNSIGNED).length();
   }
 
+  /** Of any size. Redis saves a signed one as unsigned. */
+  skipIntegers(count: number): void {
+    for (let left = count; left > 0; left--) this.#item(ITEM_UNSIGNED).unsigned();
+  }
+
   double(): number {
     return this.#item(ITEM_DOUBLE).double();
   }

@@ -190,5 +190,7 @@ function factsReply(facts: ExportFacts): Reply {
     ['complete', flag(facts.isComplete)],
     ['has_leader', flag(facts.hasLeader)],
     ['libraries', facts.libraries],
+    ['indexes', facts.indexes ?? null],
+    ['left_out', facts.leftOut.flat()],
   ]);
 }

@@ -1,8 +1,4 @@
 import t from 'tap';
-import { CommandTable } from '../../../src/commands/command-table.ts';
-import { dataCommands } from '../../../src/commands/data-commands.ts';
-import { readSourceItem } from '../../../src/commands/follow/source-stream.ts';
-import { Args } from '../../../src/resp/args.ts';
 import { Harness, plain } from '../harness.ts';
 import { blob } from './model.ts';
 
@@ -219,10 +215,4 @@ t.test('a search at the earlier time of a lock finds what has expired since', as
   h.pass(10);
   const search = () => keys('@t:{x}');
   t.same([search(), h.keyspace.at(before, search), search()], ['', 'ab', '']);
-});
-
-t.test("a followed server's index commands are skipped", async (t) => {
-  const table = new CommandTable(dataCommands);
-  for (const name of ['FT.CREATE', 'FT._CREATEIFNX', '_FT.DROPINDEX'])
-    t.same(readSourceItem(table, Args.of([name, 'i'])), { kind: 'mark' });
 });

@@ -1,3 +1,4 @@
+import { FOURTH_LEVEL } from '../../../src/base/feature-level.ts';
 import { asUnixMs } from '../../../src/base/ids.ts';
 import {
   readSourceItem,
@@ -5,6 +6,7 @@ import {
   type SourceItem,
 } from '../../../src/commands/follow/source-stream.ts';
 import { LIBRARY } from '../../../src/commands/scripting/libraries.ts';
+import { SEARCH_ITEM } from '../../../src/commands/search/catalog.ts';
 import { feedValue, Mixer } from '../../../src/keyspace/digest.ts';
 import type { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { Stream } from '../../../src/keyspace/stream/stream.ts';
@@ -188,7 +190,8 @@ export function contentOf(keyspace: Keyspace): Record<string, string> {
       });
     }
     keyspace.programs.forEach((key, value) => {
-      if (key.startsWith(LIBRARY)) content[key] = describe(value);
+      const isDefinition = key.startsWith(SEARCH_ITEM) && keyspace.level >= FOURTH_LEVEL;
+      if (isDefinition || key.startsWith(LIBRARY)) content[key] = describe(value);
     });
   });
   return content;

@@ -1,3 +1,4 @@
+import { isAboutIndexes } from '../../../commands/search/replication/changes.ts';
 import { printable } from '../../../redis-files/problem.ts';
 import { type Position, SourceError } from '../../../redis-files/source-protocol.ts';
 import { Args } from '../../../resp/args.ts';
@@ -98,7 +99,8 @@ export class ChangeReader {
     else if (args.is(0, 'REPLCONF')) {
       this.isAsked = true;
       this.isAwaited = true;
-    } else if (args.is(0, 'PING')) this.#time = numberIn(args) ?? this.#time;
+    } else if (args.is(0, 'PING') && !isAboutIndexes(args))
+      this.#time = numberIn(args) ?? this.#time;
     else if (args.is(0, 'SELECT')) {
       const db = numberIn(args);
       if (db === null) throw this.#malformed('SELECT without a number');

@@ -1,3 +1,4 @@
+import { withoutNote } from '../../../commands/search/replication/notes.ts';
 import { FileProblem } from '../../../redis-files/problem.ts';
 import { RdbReader } from '../../../redis-files/rdb-reader.ts';
 import type { Position } from '../../../redis-files/source-protocol.ts';
@@ -78,7 +79,7 @@ function lineOf({ position, time, effects }: Change): string {
     type: 'write',
     position: positionText(position),
     time: time ?? undefined,
-    effects: effects.map(({ db, args }) => ({ db, command: wordsOf(args) })),
+    effects: effects.map(({ db, args }) => ({ db, command: wordsOf(withoutNote(args)) })),
   });
 }
 

@@ -44,6 +44,9 @@ export interface ExportFacts {
   readonly version: number;
   readonly hasFieldDeadlines: boolean;
   readonly libraries: readonly string[];
+  /** As `RdbHead` has them. */
+  readonly indexes: readonly string[] | undefined;
+  readonly leftOut: readonly (readonly [kind: string, count: number])[];
   /** It has every write that was acknowledged before it began. */
   readonly isComplete: boolean;
   readonly hasLeader: boolean;
@@ -151,7 +154,9 @@ export class ExportRun {
         log(`started at entry ${index}, RDB version ${version}`);
         this.#startKeys = () => translation.keys(version, form === 'drop');
         const slots = translation.slots === null ? ALL_SLOTS : served(translation.slots.state);
-        begun({ ...facts, slots, libraries, isComplete, hasLeader });
+        const indexes = translation.beside.notes;
+        const leftOut = translation.beside.leftOut(translation.slots);
+        begun({ ...facts, slots, libraries, indexes, leftOut, isComplete, hasLeader });
       },
     );
   }

@@ -128,6 +128,7 @@ export class FoundingLoad {
       now: world.clock.wall(),
       scripts: world.scripts,
       skipsUnsupported: false,
+      ignoresIndexes: !this.#server.settings.replicaSearchIndexes,
       renames: config.renames,
       dropsTornTail: config.get(['aof-load-truncated'])[0]?.[1] !== 'no',
       warn: (text) => {

@@ -25,6 +25,7 @@ import {
   type Translating,
 } from '../../../replica/snapshot/store/snapshot-records.ts';
 import { SlotView } from '../../../slots/slot-view.ts';
+import { BesideKeys } from './beside-keys.ts';
 import { TextsApart } from './texts-apart.ts';
 
 /** The snapshot cannot be exported, though nothing is wrong with it. */
@@ -59,10 +60,13 @@ export class Translation {
   slots: SlotView | null = null;
   /** Bytes of what it is gathering now: the list of large values, or the records of one of them. */
   heldBytes = 0;
+  /** Known after {@link libraries} too. */
+  readonly beside: BesideKeys;
 
   constructor(stored: StoredMeta, hash: KeyHash) {
     this.#stored = stored;
     this.#hash = hash;
+    this.beside = new BesideKeys(stored.meta.keyspace.level);
     this.#small = { changes: new Changes(), hash };
   }
 
@@ -72,12 +76,13 @@ export class Translation {
     const codes: string[] = [];
     const wanted = (key: string): boolean => {
       if (key === LOAD_STATE_KEY) throw new NotExportable('an import is under way');
-      return key === SLOTS_KEY || key.startsWith(LIBRARY);
+      return key === SLOTS_KEY || key.startsWith(LIBRARY) || this.beside.meets(key);
     };
     yield* this.#walk(programs === undefined ? [] : [programs], wanted, ({ key, value }) => {
       const text = !(value instanceof UnsortedSet) && isString(value) ? textOf(value) : '';
       if (key === SLOTS_KEY) this.slots = new SlotView(JSON.parse(text));
-      else codes.push(text);
+      else if (key.startsWith(LIBRARY)) codes.push(text);
+      else this.beside.take(key, text);
       return null;
     });
     return codes;

@@ -49,6 +49,7 @@ export function* fullSync(
       now: -1,
       scripts: world.scripts,
       skipsUnsupported: false,
+      ignoresIndexes: !settings.replicaSearchIndexes,
       dropsTornTail: false,
       renames: config.renames,
       sawKey: overlap === null ? undefined : (db, key) => overlap.found(db, key),

@@ -261,7 +261,11 @@ export class SourceLink implements SourceEvents {
 
   #beginStream(): void {
     this.#cutter = new StreamCutter(
-      { table: this.#host.table, renames: this.#host.config.renames },
+      {
+        table: this.#host.table,
+        renames: this.#host.config.renames,
+        settings: this.#host.settings,
+      },
       this.#replica.keyspace,
       this.#start,
       (item, args) => this.#show(item, args),

@@ -1,6 +1,7 @@
 import type { CommandTable } from '../../../commands/command-table.ts';
 import { readSourceItem, type SourceItem } from '../../../commands/follow/source-stream.ts';
 import type { Renames } from '../../../commands/policy/renames.ts';
+import { isAboutIndexes } from '../../../commands/search/replication/changes.ts';
 import { reachesForeignKey } from '../../../commands/slots/slot-of.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { printable, quoted } from '../../../redis-files/problem.ts';
@@ -8,7 +9,7 @@ import { Args } from '../../../resp/args.ts';
 import { encodeArgs } from '../../../resp/command-encoder.ts';
 import { CommandParser } from '../../../resp/command-parser.ts';
 import { DEFAULT_PARSER_LIMITS } from '../../../resp/parser-limits.ts';
-import { isError } from '../../../resp/reply.ts';
+import { type ErrorReply, isError } from '../../../resp/reply.ts';
 
 /** A transaction is one entry, which must fit a frame between nodes. */
 const MAX_TRANSACTION_BYTES: number = 1000 * 1000 * 1000;
@@ -20,6 +21,12 @@ export interface Batch {
   readonly commands: Buffer;
 }
 
+interface CutterHost {
+  readonly table: CommandTable;
+  readonly renames: Renames;
+  readonly settings?: { readonly replicaSearchIndexes: boolean };
+}
+
 /** Hears of each command that is accepted. */
 type Seen = (item: SourceItem, args: Args) => void;
 
@@ -29,6 +36,7 @@ export class StreamCutter {
   obstacle: string | null = null;
   readonly #table: CommandTable;
   readonly #renames: Renames;
+  readonly #settings: CutterHost['settings'];
   readonly #keyspace: Keyspace;
   readonly #seen: Seen;
   readonly #parser: CommandParser = new CommandParser(DEFAULT_PARSER_LIMITS);
@@ -45,7 +53,7 @@ export class StreamCutter {
   #db: number;
 
   constructor(
-    { table, renames }: { readonly table: CommandTable; readonly renames: Renames },
+    { table, renames, settings }: CutterHost,
     keyspace: Keyspace,
     offset: number,
     seen: Seen,
@@ -53,6 +61,7 @@ export class StreamCutter {
   ) {
     this.#table = table;
     this.#renames = renames;
+    this.#settings = settings;
     this.#keyspace = keyspace;
     this.#seen = seen;
     this.#db = db;
@@ -95,11 +104,9 @@ export class StreamCutter {
   /** Returns what is wrong with it, or null. */
   #command(given: Args): string | null {
     const args = this.#renames.fromSource(given);
-    const item = readSourceItem(this.#table, args);
-    if (isError(item)) {
-      const key = args.count > 1 ? ` on ${quoted(args.string(1))}` : '';
-      return `balsa cannot run ${quoted(args.string(0))}${key} (${printable(item.text.slice(0, 200))})`;
-    }
+    const isIgnored = this.#settings?.replicaSearchIndexes === false && isAboutIndexes(args);
+    const item = isIgnored ? ({ kind: 'mark' } as const) : readSourceItem(this.#table, args);
+    if (isError(item)) return cannotRun(args, item);
     if (item.kind === 'select' && item.db >= this.#keyspace.count) {
       return `it uses database ${item.db}, which this cluster lacks`;
     }
@@ -118,4 +125,12 @@ export class StreamCutter {
     this.#to = end;
     return null;
   }
+}
+
+function cannotRun(args: Args, { text }: ErrorReply): string {
+  const key = args.count > 1 ? ` on ${quoted(args.string(1))}` : '';
+  const remedy = isAboutIndexes(args)
+    ? 'To go on without its search indexes, set replica-search-indexes no and repeat REPLICAOF'
+    : 'To start over, delete such data at the source, then send REPLICAOF NO ONE FORCE and REPLICAOF';
+  return `balsa cannot run ${quoted(args.string(0))}${key} (${printable(text.slice(0, 200))}). ${remedy}`;
 }

@@ -1,0 +1,124 @@
+/** What a source's commands do to definitions. Each may come twice, and none deletes a document. */
+import type { Args } from '../../../resp/args.ts';
+import { ALIAS, checkName, INDEX } from '../catalog.ts';
+import { excerpt, refuse, unsupported } from '../errors.ts';
+import { readSchema } from '../schema.ts';
+import { unknownArgument, Words } from '../words.ts';
+import { noteIn, wordsOfNote } from './notes.ts';
+
+export type CatalogChange =
+  /** `text` undefined deletes the item. */
+  | { readonly kind: 'put'; readonly item: string; readonly text: string | undefined }
+  /** Also deletes the aliases. `index` may be one of them, as it may for `alter`. */
+  | { readonly kind: 'drop'; readonly index: string }
+  | { readonly kind: 'alter'; readonly index: string; readonly fields: readonly string[] };
+
+/** The definitions of a keyspace or a file. */
+export interface Catalog {
+  names(kind: typeof INDEX | typeof ALIAS): readonly string[];
+  get(item: string): string | undefined;
+  put(item: string, text: string | undefined): void;
+}
+
+/** Redis replicates variants such as `_FT._CREATEIFNX`. Suggestions are keys, so they are not here. */
+const COMMAND =
+  /^_?FT\._?(CREATE|ALTER|RESTORE|DROP|DROPINDEX|ALIAS(?:ADD|UPDATE|DEL)|SYNUPDATE|DICT(?:ADD|DEL))(?:IFN?X)?$/i;
+
+/** Whether a command of a stream or an append-only file is about search indexes, and not about keys. */
+export function isAboutIndexes(args: Args): boolean {
+  return COMMAND.test(args.string(0)) || noteIn(args) !== null;
+}
+
+/** For a command that {@link isAboutIndexes}. Like the functions below, it may throw a `SearchError`. */
+export function readChange(args: Args): CatalogChange {
+  const note = noteIn(args);
+  return note === null ? changeOf(args.strings()) : changeOfNote(note);
+}
+
+/** balsa tells of each alias by itself. */
+export function changeOfNote(note: string): CatalogChange {
+  const change = changeOf(
+    wordsOfNote(note) ?? refuse('ERR malformed definition of a search index'),
+  );
+  return change.kind === 'drop'
+    ? { kind: 'put', item: INDEX + change.index, text: undefined }
+    : change;
+}
+
+export function changeOf([command = '', ...rest]: readonly string[]): CatalogChange {
+  const words = new Words(rest);
+  const change = readArguments(command, words.next('the name'), words);
+  return words.left > 0 ? unknownArgument(words.next(command)) : change;
+}
+
+function readArguments(command: string, name: string, words: Words): CatalogChange {
+  const verb = COMMAND.exec(command)?.[1]?.toUpperCase();
+  checkName(name, []);
+  switch (verb) {
+    case 'CREATE':
+      return { kind: 'put', item: INDEX + name, text: checked(words.take('SCHEMA', words.left)) };
+    case 'ALTER':
+      if (words.option('SKIPINITIALSCAN')) unsupported('SKIPINITIALSCAN');
+      for (const word of ['SCHEMA', 'ADD']) words.choice(command, [word]);
+      return readAlter(name, words.take('ADD', words.left));
+    case 'DROP':
+    case 'DROPINDEX':
+      if (
+        !words.option('_FORCEKEEPDOCS', 'KEEPDOCS', '') &&
+        (verb === 'DROP' || words.option('DD'))
+      )
+        unsupported('a drop that leaves deleting the documents to the replica');
+      return { kind: 'drop', index: name };
+    case 'ALIASADD':
+    case 'ALIASUPDATE':
+      return { kind: 'put', item: ALIAS + name, text: words.next('the index') };
+    case 'ALIASDEL':
+      return { kind: 'put', item: ALIAS + name, text: undefined };
+    default:
+      return unsupported(excerpt(command));
+  }
+}
+
+function readAlter(index: string, fields: readonly string[]): CatalogChange {
+  readSchema(['SCHEMA', ...fields]);
+  return { kind: 'alter', index, fields };
+}
+
+function checked(definition: readonly string[]): string {
+  readSchema(definition);
+  return JSON.stringify(definition);
+}
+
+export function applyChange(catalog: Catalog, change: CatalogChange): void {
+  if (change.kind === 'put') {
+    const { item, text } = change;
+    const kind = item.startsWith(INDEX) ? INDEX : ALIAS;
+    if (text !== undefined) checkName(item.slice(kind.length), catalog.names(kind), kind);
+    catalog.put(item, text);
+    return;
+  }
+  const isAlias = catalog.get(INDEX + change.index) === undefined;
+  const index = (isAlias ? catalog.get(ALIAS + change.index) : undefined) ?? change.index;
+  if (change.kind === 'alter') addFields(catalog, INDEX + index, change.fields);
+  else {
+    for (const alias of catalog.names(ALIAS))
+      if (catalog.get(ALIAS + alias) === index) catalog.put(ALIAS + alias, undefined);
+    catalog.put(INDEX + index, undefined);
+  }
+}
+
+/** A group whose source is ahead may already have added the fields, or dropped the index. */
+function addFields(catalog: Catalog, item: string, fields: readonly string[]): void {
+  const text = catalog.get(item);
+  if (text === undefined) return;
+  const definition: string[] = JSON.parse(text);
+  const [first = ''] = readSchema(['SCHEMA', ...fields]).fields.keys();
+  if (!readSchema(definition).fields.has(first))
+    catalog.put(item, checked([...definition, ...fields]));
+}
+
+/** Valkey has indexes in any database. Notes are about none. */
+export function checkDatabase(change: CatalogChange, db: number): void {
+  if (db !== 0 && change.kind === 'put' && change.item.startsWith(INDEX))
+    unsupported(`an index in database ${db}`);
+}

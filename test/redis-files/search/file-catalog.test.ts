@@ -1,0 +1,123 @@
+import t from 'tap';
+import { Prng } from '../../../src/base/prng.ts';
+import { storedText } from '../../../src/commands/acl/stored-users.ts';
+import { catalogItems } from '../../../src/commands/search/catalog.ts';
+import type { ImportSetup } from '../../../src/redis-files/import.ts';
+import { FileProblem } from '../../../src/redis-files/problem.ts';
+import { RdbEnvelope } from '../../../src/redis-files/rdb-writer.ts';
+import { SEED } from '../../support/seed.ts';
+import { aof, imported } from '../fixture.ts';
+import { type Item, rediSearchFile, savedIndex, UNSORTED } from '../redisearch-file.ts';
+
+const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
+const commands = (...lines: string[]): Buffer => aof(...lines.map((line) => line.split(' ')));
+const note = (line: string): string => JSON.stringify(line.split(' '));
+
+function definitions(bytes: Buffer, setup: Partial<ImportSetup> = {}): string[] {
+  const { keyspace } = imported(bytes, setup).data.scratch;
+  return catalogItems(keyspace).map((item) => {
+    const text = storedText(keyspace, item) ?? '';
+    return `${item.split(':')[2]}: ${item.startsWith('search:index:') ? JSON.parse(text).join(' ') : text}`;
+  });
+}
+
+function archive(): Buffer {
+  const envelope = new RdbEnvelope();
+  const indexes = ['FT.CREATE i SCHEMA t TAG', 'FT.CREATE j SCHEMA t TAG'].map(note);
+  const later = ['FT.DROPINDEX j', 'FT.ALIASUPDATE a i'].map((line) => [
+    'PING',
+    `balsa-search ${note(line)}`,
+  ]);
+  const head = envelope.head({ version: 10, time: 0, libraries: [], indexes });
+  return Buffer.concat([head, envelope.end().fill(0, 1), aof(...later, ['FLUSHALL'], ...later)]);
+}
+
+const vector = (...items: Item[]): Item[] => ['v\0', 0, 16, 0, UNSORTED, 12, ...items];
+const SHAPE = 'TYPE FLOAT32 DIM 3 DISTANCE_METRIC COSINE';
+const GRAPH = `${SHAPE} M 16 EF_CONSTRUCTION 200 EF_RUNTIME 10`;
+const FIELDS: readonly (readonly [number, Item[], string])[] = [
+  [26, ['n\0', 1, 'f\0', 1, 0x103, 0, 0, [1]], 'f AS n TEXT NOSTEM INDEXEMPTY SORTABLE'],
+  [23, ['t\0', 0, 8, 0x200, UNSORTED, 7, ';'], 't TAG CASESENSITIVE SEPARATOR ; INDEXMISSING'],
+  [20, vector(0, 0, 3, 2, 1024, 1024), `v VECTOR FLAT 6 ${SHAPE}`],
+  [21, vector(1, 0, 3, 2, 0, 1024, 16, 200, 10), `v VECTOR HNSW 12 ${GRAPH}`],
+  [24, vector(2, 1, 0, 0, 3, 2, 0, UNSORTED, 16, 200, 10), `v VECTOR HNSW 12 ${GRAPH}`],
+  [25, vector(0, 0, 3, 2, 0), `v VECTOR FLAT 6 ${SHAPE}`],
+  [
+    27,
+    vector(2, 1, 0, 0, 3, 2, 0, 16, 200, 10, [0.01], 1),
+    `v VECTOR HNSW 14 ${GRAPH} EPSILON 0.01`,
+  ],
+];
+
+t.test("RediSearch's record becomes definitions", async (t) => {
+  for (const [version, field, schema] of FIELDS) {
+    const bytes = rediSearchFile(version, savedIndex('i', field, version));
+    t.same(definitions(bytes), ['i-alias: i', `i: ON HASH PREFIX 1  SCHEMA ${schema}`]);
+  }
+});
+
+t.test('an index that balsa lacks is refused by name, or left out on request', async (t) => {
+  const bytes = rediSearchFile(
+    26,
+    savedIndex('heavy', ['t\0', 0, 1, 0, UNSORTED, 0, [5]]),
+    savedIndex('i'),
+  );
+  t.throws(() => imported(bytes), {
+    message: /"heavy".*WEIGHT.*--skip-unsupported.*replica-search-indexes/,
+  });
+  t.match(definitions(bytes, { skipsUnsupported: true }), [/^i-alias/, /^i:/]);
+  t.same(definitions(bytes, { ignoresIndexes: true }), []);
+  t.throws(() => imported(archive(), { level: 3 }), { message: /feature level 3/ });
+  for (const line of [
+    'FT.SUGADD s a 1',
+    '_FT.SYNUPDATE i g a',
+    'FT.DICTADD d a',
+    'FT.DROP i',
+    'FT.DROPINDEX i DD',
+  ])
+    t.throws(() => imported(commands(line)), { message: /does not support the command/ });
+  t.throws(() => imported(commands('SELECT 1', 'FT.CREATE i SCHEMA t TAG')), {
+    message: /database 1/,
+  });
+});
+
+const OF_REDIS: Buffer = commands(
+  ...['FT._CREATEIFNX flushed SCHEMA t TAG', 'FLUSHDB', '_FT._CREATEIFNX i SCHEMA t TAG'],
+  ...[
+    '_FT._CREATEIFNX j SCHEMA t TAG',
+    '_FT._ALIASADDIFNX a j',
+    '_FT._ALIASADDIFNX b j',
+    '_FT.ALIASUPDATE a i',
+  ],
+  ...[
+    '_FT._DROPINDEXIFX b _FORCEKEEPDOCS',
+    '_FT._ALIASDELIFX c',
+    '_FT._ALTERIFNX i SCHEMA ADD g GEO',
+  ],
+);
+
+t.test('the commands of an append-only file change the definitions', async (t) => {
+  t.same(definitions(OF_REDIS), ['a: i', 'i: SCHEMA t TAG g GEO']);
+  t.same(definitions(archive()), ['a: i', 'i: SCHEMA t TAG']);
+});
+
+t.test('damaged definitions are refused by the check, or load', async (t) => {
+  const random = new Prng(SEED, 1);
+  const files = FIELDS.map(([version, field]) =>
+    rediSearchFile(version, savedIndex('i', field, version)),
+  );
+  let refused = 0;
+  for (const file of [...files, archive(), OF_REDIS]) {
+    for (let round = 0; round < 20 * ROUNDS; round++) {
+      const bytes = Buffer.from(file);
+      bytes[random.below(bytes.length)] ^= 1 << random.below(8);
+      try {
+        imported(bytes, { skipsUnsupported: round % 2 === 0 });
+      } catch (error) {
+        if (!(error instanceof FileProblem)) throw error;
+        refused++;
+      }
+    }
+  }
+  t.ok(refused > 0);
+});
