@@ -1,6 +1,7 @@
 import { addressText, parseAddress } from '../base/address.ts';
 import { messageOf } from '../base/message-of.ts';
 import { NO_TIMEOUT } from '../client/connection.ts';
+import type { SetPart } from '../replica/snapshot/store/meta.ts';
 import { splitEntries } from '../replica/snapshot/transfer/frames.ts';
 import { isError, type Reply } from '../resp/reply.ts';
 import { SLOTS } from '../slots/key-slot.ts';
@@ -78,11 +79,13 @@ interface Job {
   readonly begun?: (index: number) => Promise<void>;
   /** The same with the slot map in the file, once that has been loaded. */
   readonly loaded?: (map: SlotState | null) => void;
+  readonly set?: SetPart;
 }
 
 class BackupRun {
   readonly #begun: Job['begun'];
   readonly #loaded: Job['loaded'];
+  readonly #set: Job['set'];
   readonly #tools: AdminTools;
   readonly #path: string;
   /** The node's name in errors. */
@@ -90,7 +93,8 @@ class BackupRun {
   readonly #startedAt: number;
   #toldAt = 0;
 
-  constructor(tools: AdminTools, { path, from, begun, loaded }: Job) {
+  constructor(tools: AdminTools, { path, from, begun, loaded, set }: Job) {
+    this.#set = set;
     this.#loaded = loaded;
     this.#begun = begun;
     this.#tools = tools;
@@ -137,7 +141,8 @@ class BackupRun {
     return PARTIAL;
   }
 
-  #open(head: BackupHead): BackupWriter {
+  #open({ nodeId, stored }: BackupHead): BackupWriter {
+    const head = { nodeId, stored: { ...stored, set: this.#set } };
     try {
       return new BackupWriter(this.#tools.world.files, this.#path, head);
     } catch (error) {

@@ -1,5 +1,5 @@
 import { sourceName } from '../commands/follow/state.ts';
-import type { SnapshotMeta } from '../replica/snapshot/store/meta.ts';
+import type { SetPart, SnapshotMeta } from '../replica/snapshot/store/meta.ts';
 import { formatRanges } from '../slots/ranges.ts';
 import { heldBy } from '../slots/state.ts';
 import type { DatasetFacts } from './dataset.ts';
@@ -35,6 +35,7 @@ export interface SnapshotReport {
   readonly clusterId: string;
   /** The node it was taken from; only for backups. */
   readonly nodeId?: number;
+  readonly set?: SetPart;
   readonly index: number;
   readonly term: number;
   /** In ms since the epoch. */
@@ -59,7 +60,7 @@ export interface Report {
 export function snapshotReport(
   file: string,
   meta: SnapshotMeta,
-  more: { readonly nodeId?: number; readonly dataset: DatasetFacts | null },
+  more: Pick<SnapshotReport, 'nodeId' | 'set' | 'dataset'>,
 ): SnapshotReport {
   const { clusterId, index, term, time, facts } = meta;
   const { records, bytes } = facts.totals;
@@ -88,6 +89,10 @@ export function damageText({ file, offset, index, what }: Damage): string {
   return what.startsWith(file) ? what : `${where}: ${what}`;
 }
 
+export function partText({ id, groups, index }: SetPart): string {
+  return `part ${index + 1} of ${groups.length} of backup set ${id}`;
+}
+
 function logLines(log: LogReport): string[] {
   const { last, base } = log;
   const entries = last > base ? `entries ${base + 1} to ${last}` : `no entries after ${base}`;
@@ -100,7 +105,7 @@ function logLines(log: LogReport): string[] {
 }
 
 function snapshotLines(snapshot: SnapshotReport): string[] {
-  const { dataset } = snapshot;
+  const { dataset, set } = snapshot;
   const node = snapshot.nodeId === undefined ? '' : `node ${snapshot.nodeId} of `;
   const lines = [
     `snapshot ${snapshot.file}`,
@@ -108,6 +113,7 @@ function snapshotLines(snapshot: SnapshotReport): string[] {
     `      entry ${snapshot.index}, term ${snapshot.term}, ${countText(snapshot.records, 'record')}, ` +
       sizeText(snapshot.bytes),
   ];
+  if (set !== undefined) lines.push(`      ${partText(set)}`);
   if (dataset === null) return [...lines, '      not loaded'];
   const { slotMap, source } = dataset;
   if (source !== undefined)

@@ -5,6 +5,7 @@ import { asNodeId, type NodeId } from '../base/ids.ts';
 import { messageOf } from '../base/message-of.ts';
 import { isAbsolutePath } from '../base/paths.ts';
 import { sourceName } from '../commands/follow/state.ts';
+import { NO_SET, restoredSetArgs } from '../commands/slots/restored-set.ts';
 import { parseReachable } from '../config/formats.ts';
 import { quoteWord, toByteString } from '../config/words.ts';
 import { nodeIdFromRandom } from '../raft/raft.ts';
@@ -15,12 +16,13 @@ import { markPath } from '../replica/repair/mark.ts';
 import type { StoredMeta } from '../replica/snapshot/store/meta.ts';
 import { randomDigits } from '../world/random-digits.ts';
 import type { Address, Files, Random } from '../world/world.ts';
+import { appendCommand } from './append-command.ts';
 import type { Place } from './backup-reader.ts';
 import { BackupStore } from './backup-store.ts';
-import { groupFiles, misfit } from './cluster/backup-set.ts';
+import { groupFiles, setProblem } from './cluster/backup-set.ts';
 import { onlyWord, readOptions, required } from './options.ts';
 import { type NodePaths, nodePaths } from './paths.ts';
-import { damageText, type SnapshotReport } from './report.ts';
+import { damageText, partText, type SnapshotReport } from './report.ts';
 import { countText, timeText } from './sizes.ts';
 import { copySnapshot } from './snapshot-copy.ts';
 import { appendUnfollow, unfollowText } from './source/unfollow.ts';
@@ -56,6 +58,8 @@ lists their addresses. Start them, and link them with balsa-admin cluster create
   --log-filename NAME   the node's raft.log-filename; default: redisraft.db
   --addr HOST:PORT      the node's raft.addr; default: ${DEFAULT_ADDRESS}
   --force               rename an existing log and snapshot to NAME.<time>.bak
+  --allow-mixed         accept groups from different backups, also when they are linked later.
+                        Transactions across groups may then be half done
 
 The whole file is verified first. The log is written last, so after an interrupted restore
 DIR belongs to no cluster: run the command again.
@@ -68,22 +72,23 @@ export const restore: AdminCommand = {
   name: 'restore',
   help: HELP,
   run: async (args, tools) => {
-    const known = { values: ['dir', 'log-filename', 'addr'], flags: ['force'] };
+    const known = { values: ['dir', 'log-filename', 'addr'], flags: ['force', 'allow-mixed'] };
     const options = readOptions(args, known);
     const file = onlyWord(options, 'file');
     const dir = required(options, 'dir', 'DIR');
     const logFilename = options.values.get('log-filename');
     const text = options.values.get('addr') ?? DEFAULT_ADDRESS;
     const force = options.values.has('force');
+    const allowsMixed = options.values.has('allow-mixed');
     const files = tools.look.exists(file) ? groupFiles(tools, file) : null;
     if (files !== null) {
       const addresses = options.values.get('addr')?.split(',').map(readAddress) ?? [];
-      return restoreGroups(tools, files, { dir, addresses, logFilename, force });
+      return restoreGroups(tools, files, { dir, addresses, logFilename, force, allowsMixed });
     }
     const address = readAddress(text);
     if (!tools.look.exists(file)) throw new LookError(`${file}: no such file`);
     const paths = nodePaths(dir, logFilename);
-    const restoring = new Restoring(tools, { file, dir, paths, address, force });
+    const restoring = new Restoring(tools, { file, dir, paths, address, force, allowsMixed });
     await restoring.write(await restoring.prepare());
     restoring.explain(logFilename);
     return DONE;
@@ -94,15 +99,21 @@ export const restore: AdminCommand = {
 async function restoreGroups(
   tools: AdminTools,
   files: readonly string[],
-  wanted: Pick<Wanted, 'dir' | 'force'> & {
+  wanted: Pick<Wanted, 'dir' | 'force' | 'allowsMixed'> & {
     readonly addresses: readonly Address[];
     readonly logFilename: string | undefined;
   },
 ): Promise<number> {
-  const { addresses, logFilename, force } = wanted;
+  const { addresses, logFilename, force, allowsMixed } = wanted;
   const names = addresses.map(addressText);
   if (files.length === 0) throw new LookError('that directory has no backups');
   if (names.length !== files.length || new Set(names).size < names.length) {
+    // The addresses may be right, and a file missing.
+    if (names.length > files.length) {
+      const reports: SnapshotReport[] = [];
+      for (const file of files) reports.push((await check(tools, file)).report);
+      requireWhole(reports, allowsMixed);
+    }
     const needed = countText(files.length, 'different address', 'different addresses');
     throw new UsageError(`--addr must list ${needed} with commas, one for each group`);
   }
@@ -111,11 +122,20 @@ async function restoreGroups(
     const dir = `${wanted.dir}/group-${i + 1}`;
     const paths = nodePaths(dir, logFilename);
     if (isAbsolutePath(logFilename ?? '')) throw new UsageError('--log-filename must be relative');
-    const restoring = new Restoring(tools, { file: files[i] ?? '', dir, paths, address, force });
+    const restoring = new Restoring(tools, {
+      file: files[i] ?? '',
+      dir,
+      paths,
+      address,
+      force,
+      allowsMixed,
+    });
     groups.push({ dir, address, restoring, checked: await restoring.prepare() });
   }
-  const problem = misfit(groups.map(({ restoring }) => restoring.dataset?.slotMap ?? null));
-  if (problem !== null) throw new AdminError(`the backup is incomplete: ${problem}`);
+  requireWhole(
+    groups.map(({ checked }) => checked.report),
+    allowsMixed,
+  );
   for (const { dir, restoring, checked } of groups) {
     await restoring.write(checked);
     tools.out(`${dir}: ${countText(restoring.dataset?.keys ?? 0, 'key')}`);
@@ -131,7 +151,24 @@ async function restoreGroups(
   return DONE;
 }
 
+function requireWhole(files: readonly SnapshotReport[], allowsMixed: boolean): void {
+  const problem = setProblem(files, allowsMixed);
+  if (problem !== null) throw new AdminError(`the backup is incomplete: ${problem}`);
+}
+
+async function check(tools: AdminTools, file: string): Promise<Checked> {
+  const { report, stored, damages, places } = await verifyBackup(tools, file);
+  const [first] = damages;
+  if (first !== undefined || stored === null || report === null) {
+    const more = damages.length > 1 ? ` (and ${damages.length - 1} more)` : '';
+    const what = first === undefined ? file : damageText(first);
+    throw new AdminError(`the backup is damaged: ${what}${more}`);
+  }
+  return { report, stored, places };
+}
+
 interface Checked {
+  readonly report: SnapshotReport;
   readonly stored: StoredMeta;
   readonly places: readonly Place[];
 }
@@ -142,6 +179,7 @@ interface Wanted {
   readonly paths: NodePaths;
   readonly address: Address;
   readonly force: boolean;
+  readonly allowsMixed: boolean;
 }
 
 class Restoring {
@@ -164,7 +202,9 @@ class Restoring {
 
   async prepare(): Promise<Checked> {
     await this.#lookAround();
-    return this.#check();
+    const checked = await check(this.#tools, this.#wanted.file);
+    this.#report = checked.report;
+    return checked;
   }
 
   async write({ stored, places }: Checked): Promise<void> {
@@ -213,19 +253,6 @@ class Restoring {
       return null;
     });
     if (view !== null) await finished((done) => view.close(done)).catch(() => {});
-  }
-
-  async #check(): Promise<Checked> {
-    const { file } = this.#wanted;
-    const { report, stored, damages, places } = await verifyBackup(this.#tools, file);
-    const [first] = damages;
-    if (first !== undefined || stored === null) {
-      const more = damages.length > 1 ? ` (and ${damages.length - 1} more)` : '';
-      const what = first === undefined ? file : damageText(first);
-      throw new AdminError(`the backup is damaged: ${what}${more}`);
-    }
-    this.#report = report;
-    return { stored, places };
   }
 
   /** The same data as the start of a new cluster. */
@@ -288,6 +315,10 @@ class Restoring {
     });
     const source = this.dataset?.source;
     if (source !== undefined) await appendUnfollow(log, [source.attempt], meta.keyspace.clock);
+    if (this.dataset?.slotMap !== undefined && !this.#wanted.allowsMixed) {
+      const set = this.#report?.set?.id ?? NO_SET;
+      await appendCommand(log, restoredSetArgs(clusterId, set), meta.keyspace.clock);
+    }
     await finished((done) => log.close(done));
     publishLog(files, building, path);
   }
@@ -314,6 +345,7 @@ class Restoring {
     out(
       'This is one group of a sharded cluster. Link it to the others: balsa-admin cluster create',
     );
+    if (report.set !== undefined) out(`Its file is ${partText(report.set)}.`);
   }
 }
 

@@ -180,6 +180,10 @@ export async function verifyBackup(
     }
   }
   if (dataset?.isPartial === true) damages.push({ file: path, what: PARTIAL_DATASET });
-  const report = snapshotReport(path, stored.meta, { nodeId, dataset });
+  const report = snapshotReport(path, stored.meta, {
+    nodeId,
+    ...(stored.set && { set: stored.set }),
+    dataset,
+  });
   return { report, stored, notes: [], damages, places };
 }

@@ -1,7 +1,7 @@
 import { needsNewerRelease } from '../replica/log-version.ts';
 import { decideStart, type StartVerdict } from '../replica/snapshot/start-table.ts';
 import type { SnapshotMeta } from '../replica/snapshot/store/meta.ts';
-import { groupFiles, misfit } from './cluster/backup-set.ts';
+import { groupFiles, setProblem } from './cluster/backup-set.ts';
 import { noWords, onlyWord, readOptions } from './options.ts';
 import { nodePaths } from './paths.ts';
 import { type Damage, type Report, reportLines } from './report.ts';
@@ -22,7 +22,7 @@ balsa-admin verify [--json] FILE | BACKUP-DIR
 Verifies all checksums of a stopped node's files, or of the backup FILE. Then loads the snapshot
 into memory and prints key counts and a digest, which equals RAFT.DEBUG DIGEST at the same entry.
 For a node, also reports what a server would do at startup. For a backup of all groups, also
-checks that every slot is in exactly one file.
+checks that the files were taken together, and that every slot is in exactly one.
 
   --dir DIR             data directory
   --log-filename NAME   the node's raft.log-filename; default: redisraft.db
@@ -72,7 +72,7 @@ async function verifyGroups(
   const groups: Report[] = [];
   for (const file of files) groups.push(await verifyFile(tools, file));
   const problem = groups.every(({ sound }) => sound)
-    ? misfit(groups.map(({ snapshot }) => snapshot?.dataset?.slotMap ?? null))
+    ? setProblem(groups.flatMap(({ snapshot }) => snapshot ?? []))
     : 'a file is damaged';
   const verdict = problem === null ? 'every slot is in exactly one file' : `INCOMPLETE: ${problem}`;
   if (asJson) tools.out(JSON.stringify({ sound: problem === null, problem, groups }, null, 2));

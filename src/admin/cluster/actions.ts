@@ -6,6 +6,7 @@ import { STRANDED } from '../../slots/rule-changes.ts';
 import { heldBy } from '../../slots/state.ts';
 import { whyMapIsNeeded } from '../../slots/unsharding.ts';
 import { AdminError, DONE } from '../tools.ts';
+import { requireOneSet } from './backup-set.ts';
 import { askGiven, enlist, link, planTeams, type Team, teamText } from './enlist.ts';
 import { onLeader, resurvey, working } from './leaders.ts';
 import { findMoved } from './moved.ts';
@@ -45,6 +46,7 @@ export async function create(
   const servers = await findMoved(nodes, await askGiven(nodes, addresses), isDryRun);
   if (servers === null) return DONE;
   const { groups, unlinked } = await existingGroups(nodes, servers);
+  requireOneSet(groups);
   const known = groups.flatMap(serversOf).flatMap(({ state }) => state?.ranges ?? []);
   const held = normalized([...known, ...groups.flatMap(({ slots }) => slots)]);
   const free = without([{ first: 0, last: SLOTS - 1 }], held);

@@ -1,5 +1,7 @@
 import { messageOf } from '../../base/message-of.ts';
+import type { SetPart } from '../../replica/snapshot/store/meta.ts';
 import type { SlotState } from '../../slots/state.ts';
+import { randomDigits } from '../../world/random-digits.ts';
 import { Unrestorable } from '../backup-proof.ts';
 import { countText } from '../sizes.ts';
 import { AdminError, type AdminTools, DONE, folderOf } from '../tools.ts';
@@ -17,6 +19,7 @@ export type SaveNode = (
   job: {
     readonly from: string;
     readonly path: string;
+    readonly set: SetPart;
     begun(index: number): Promise<void>;
     loaded(map: SlotState | null): void;
   },
@@ -44,9 +47,16 @@ export async function backUpAll(
     empty(tools, partial);
     tools.world.files.makeDirectory(partial);
     const maps: (SlotState | null)[] = [];
+    const set = { id: newSetId(tools), groups: cluster.groups.map(({ id }) => id) };
     let isFinal = attempt === MAX_ATTEMPTS;
     const why = await takeAll(nodes, cluster, (i, from, begun) =>
-      save(quiet, { from, path: groupFile(partial, i), begun, loaded: (map) => maps.push(map) }),
+      save(quiet, {
+        from,
+        path: groupFile(partial, i),
+        set: { ...set, index: i },
+        begun,
+        loaded: (map) => maps.push(map),
+      }),
     ).then(
       (problem) => problem ?? misfit(maps),
       (error: unknown) => {
@@ -57,7 +67,9 @@ export async function backUpAll(
     if (why === null) {
       publish(tools, partial, path);
       for (const line of lines.sort()) tools.out(line);
-      tools.out(`${path}: ${countText(cluster.groups.length, 'group')}, all slots`);
+      tools.out(
+        `${path}: ${countText(cluster.groups.length, 'group')}, all slots, backup set ${set.id}`,
+      );
       return DONE;
     }
     empty(tools, partial);
@@ -67,6 +79,12 @@ export async function backUpAll(
     await nodes.pause(attempt * 100);
     cluster = await working(nodes, await resurvey(nodes, cluster));
   }
+}
+
+/** The time tells an operator which backup is meant. */
+function newSetId({ world }: AdminTools): string {
+  const time = new Date(world.clock.wall()).toISOString().replace(/[-:]|\.\d+/g, '');
+  return `${time}-${randomDigits(world.random, 1)}`;
 }
 
 function messageOfRefusal(error: unknown): string {

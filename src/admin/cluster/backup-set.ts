@@ -1,15 +1,22 @@
+import { MIXING_REMEDY, NO_SET, setText } from '../../commands/slots/restored-set.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { isSamePlacement } from '../../slots/placement.ts';
 import { formatRanges, normalized, type SlotRange, segments, without } from '../../slots/ranges.ts';
 import { heldBy, outdated, type SlotState, served } from '../../slots/state.ts';
-import type { AdminTools } from '../tools.ts';
-import { mergedRanges, shortId } from './survey.ts';
+import type { SnapshotReport } from '../report.ts';
+import { plainText } from '../sizes.ts';
+import { AdminError, type AdminTools } from '../tools.ts';
+import { type Group, mergedRanges, serversOf, shortId } from './survey.ts';
 
 /** A backup of all groups is a directory with an ordinary backup of each. */
 export const GROUP_FILE: RegExp = /^group-(\d+)\.bak$/;
 
 export function groupFile(directory: string, index: number): string {
-  return `${directory}/group-${index + 1}.bak`;
+  return `${directory}/${fileName(index)}`;
+}
+
+function fileName(index: number): string {
+  return `group-${index + 1}.bak`;
 }
 
 /** The backups in a directory, by their number; null: it is no directory. */
@@ -54,4 +61,57 @@ export function misfit(maps: readonly (SlotState | null)[]): string | null {
   }
   const missing = formatRanges(without([{ first: 0, last: SLOTS - 1 }], normalized(present)));
   return missing === '' ? null : `no snapshot has slots ${missing}`;
+}
+
+/** Why these intact backups do not make one cluster, or null. */
+export function setProblem(files: readonly SnapshotReport[], allowsMixed = false): string | null {
+  const maps = files.map(({ dataset }) => dataset?.slotMap ?? null);
+  if (allowsMixed) return misfit(maps);
+  const mixed = mixture(files.map(({ file, set }) => [file, set?.id ?? NO_SET]));
+  const { id = NO_SET, groups = [] } = files[0]?.set ?? {};
+  const states = maps.flatMap((state) => state ?? []);
+  const problems = groups.flatMap((group, index) => {
+    const copies = files.filter(({ set }) => set?.index === index).map(({ file }) => file);
+    if (copies.length === 1) return [];
+    return copies.length === 0
+      ? `${setText(id)} lacks ${fileName(index)}, with ${groupText(group, states)}`
+      : `${copies.join(' and ')} have the same ${groupText(group, states)}`;
+  });
+  return mixed ?? (problems.join('; ') || misfit(maps));
+}
+
+/** Freshly restored groups must be one whole set, unless they join a working cluster. */
+export function requireOneSet(groups: readonly Group[]): void {
+  const servers = groups.flatMap((group) => group.leader ?? serversOf(group)[0] ?? []);
+  const id = servers[0]?.backupSet;
+  if (id === undefined || servers.some(({ backupSet }) => backupSet === undefined)) return;
+  const mixed = mixture(servers.map(({ address, backupSet = NO_SET }) => [address, backupSet]));
+  if (mixed !== null) throw new AdminError(mixed);
+  const states = servers.flatMap(({ state }) => state ?? []);
+  const holders = new Set(mergedRanges(states).map(({ group }) => group));
+  for (const group of groups) holders.delete(group.id);
+  if (id === NO_SET || holders.size === 0) return;
+  const missing = Array.from(holders, (group) => groupText(group, states)).join(' and ');
+  throw new AdminError(
+    `these servers lack ${missing} of ${setText(id)}. Restore the rest, and name all servers. ` +
+      'If a file is lost, link the others with CLUSTER MEET, and give up its slots with RAFT.SLOTS SEIZE',
+  );
+}
+
+/** Null: all are of one set. */
+function mixture(parts: readonly (readonly [name: string, id: string])[]): string | null {
+  const sets = Array.from(new Set(parts.map(([, id]) => id)), (set) => {
+    const names = parts.filter(([, id]) => id === set).map(([name]) => name);
+    return `${names.join(', ')} from ${setText(set)}`;
+  });
+  return sets.length > 1
+    ? `different backups are mixed: ${sets.join('; ')}. ${MIXING_REMEDY}`
+    : null;
+}
+
+function groupText(group: string, states: readonly SlotState[]): string {
+  const slots = formatRanges(
+    normalized(heldBy({ ranges: mergedRanges(states), groups: [] }, group)),
+  );
+  return `group ${plainText(shortId(group))} (slots ${slots || 'none'})`;
 }

@@ -36,6 +36,8 @@ export interface SlotFacts {
   readonly isAwaited?: boolean;
   /** Its slot map may be an old one, or that of the cluster that it was copied from. Absent in 0.3. */
   readonly isReplayingAlone?: boolean;
+  /** What its group was restored from, until that has met all others. Absent in 0.3. */
+  readonly backupSet?: string;
   /** When it is removed from its group, it goes on as an empty server. Absent in 0.2. */
   readonly restartsEmpty?: boolean;
   readonly status: NodeStatus;

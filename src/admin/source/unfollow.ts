@@ -1,11 +1,9 @@
 import {
   type Log,
   payloadStart,
-  RECORD_HEADER_BYTES,
   recordBytes,
   recordIndex,
   recordKind,
-  sealRecord,
 } from '../../../raftlog/index.ts';
 import {
   FOLLOW_ENTRY,
@@ -16,10 +14,9 @@ import { sourceName } from '../../commands/follow/state.ts';
 import { ENTRY_COMMAND } from '../../replica/entry.ts';
 import { EntryHeader } from '../../replica/entry-header.ts';
 import { Args } from '../../resp/args.ts';
-import { encodeArgs } from '../../resp/command-encoder.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
+import { appendCommand } from '../append-command.ts';
 import { plainText } from '../sizes.ts';
-import { finished } from '../waiting.ts';
 import type { StoredState } from './stored-state.ts';
 
 // A cluster that is made from a copy must not reconnect to the server that the copy followed: that would
@@ -65,28 +62,8 @@ export async function appendUnfollow(
   attempts: readonly number[],
   time: number,
 ): Promise<void> {
-  const header = new EntryHeader();
-  const { hardState } = log;
-  for (const attempt of attempts) {
-    const command = encodeArgs(followArgs({ kind: 'promote', isForced: true, attempt }));
-    const start = RECORD_HEADER_BYTES + header.bytes;
-    const record = Buffer.concat([Buffer.alloc(start), command]);
-    record.writeDoubleLE(time, RECORD_HEADER_BYTES);
-    header.write(record, RECORD_HEADER_BYTES);
-    const first = log.lastIndex + 1;
-    const bytes = record.length;
-    sealRecord(
-      record,
-      0,
-      first,
-      hardState.term,
-      ENTRY_COMMAND,
-      bytes - RECORD_HEADER_BYTES,
-      log.chain,
-    );
-    const batch = { hardState, first, count: 1, truncateFrom: 0, pieces: [record], bytes };
-    await finished((done) => log.append(batch, done));
-  }
+  for (const attempt of attempts)
+    await appendCommand(log, followArgs({ kind: 'promote', isForced: true, attempt }), time);
 }
 
 export function unfollowText(source: string): string {

@@ -9,6 +9,7 @@ export type PolicyName =
   | 'renames'
   | 'no-replicas'
   | 'role-control'
+  | 'restored-set'
   | `announce:${number}`
   | `launched:${number}:${string}`;
 

@@ -1,6 +1,7 @@
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { HostPort } from '../../commands/local.ts';
 import { learnsRules } from '../../commands/slots/placement-entry.ts';
+import { awaitedSet, setConflict } from '../../commands/slots/restored-set.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import {
@@ -364,7 +365,12 @@ export class Gossip {
     const options = { timeout: this.#calls.timeout / 2 };
     this.#calls.once(
       () => [address],
-      ['RAFT.SLOTS', 'MEET', ours.self, newsText(ours)],
+      [
+        'RAFT.SLOTS',
+        'MEET',
+        ours.self,
+        newsText(ours, { backupSet: awaitedSet(this.#host.node.replica) }),
+      ],
       options,
       (reply) => {
         const news = reply === null ? null : newsIn(reply);
@@ -376,8 +382,10 @@ export class Gossip {
   }
 
   /** The other side of {@link meet}. Answers null if the two are the same group. */
-  met(from: string, news: News, done: Done): void {
+  met(from: string, news: NewsMessage, done: Done): void {
+    const why = setConflict(awaitedSet(this.#host.node.replica), news.backupSet);
     if (this.#introduction()?.self === from) done(null);
+    else if (why !== null) done(new ErrorReply(`ERR ${why}`));
     else this.#link(news, from, done);
   }
 

@@ -1,6 +1,7 @@
 import type { Command } from '../../commands/command.ts';
 import type { Deferred, LocalSession } from '../../commands/local.ts';
 import type { LocalGroups } from '../../commands/slots/local-groups.ts';
+import { awaitedSet } from '../../commands/slots/restored-set.ts';
 import { allKeysOf, commonSlot, slotOfCommand, slotOfKeys } from '../../commands/slots/slot-of.ts';
 import type { Args } from '../../resp/args.ts';
 import type { ErrorReply, Reply } from '../../resp/reply.ts';
@@ -259,6 +260,7 @@ export class Groups implements LocalGroups {
       ...(replica === null && { joinFailure }),
       isAwaited: this.isAwaited,
       isReplayingAlone: this.store.isReplayingAlone,
+      backupSet: awaitedSet(replica),
       restartsEmpty: this.#host.restartsEmpty,
       status: this.#host.status.read(),
     });

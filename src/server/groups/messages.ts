@@ -43,6 +43,8 @@ export interface PasswordProofs {
 export interface NewsMessage extends News, LeaderReport {
   /** Only in a request. */
   readonly passwords?: PasswordProofs;
+  /** Only in MEET: the backup set whose other groups the sender awaits. */
+  readonly backupSet?: string | undefined;
   /** 0.2 ignores it. */
   readonly claim?: Claim;
 }

@@ -63,6 +63,7 @@ export const SLOT_FACTS: Schema = object(
     placement: PLACEMENT,
     suggestions: list({ ...object({ samples: NUMBER }), ...SCOPE }),
     joinFailure: nullable(STRING),
+    backupSet: STRING,
     ...fields(FLAG, 'isAwaited isReplayingAlone restartsEmpty'),
   },
 );

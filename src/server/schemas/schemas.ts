@@ -92,6 +92,7 @@ const NEWS = object(
   {
     claim: object({ group: GROUP, slots: list(object({ first: SLOT, last: SLOT }), SLOTS) }),
     placement: PLACEMENT,
+    backupSet: { type: 'string', pattern: '^[\\w-]{1,64}$' },
     wouldClaim: { type: 'boolean' },
     passwords: object({ group: GROUP, ofNodes: { type: 'string' }, ofClients: { type: 'string' } }),
     progress: object({ ...PROCESS, commit: COUNT }),

@@ -64,13 +64,24 @@ export interface SnapshotMeta {
   readonly time: number;
 }
 
+/** The place of a backup among those that were taken together. */
+export interface SetPart {
+  readonly id: string;
+  /** The ids of all groups, in the order of their files. */
+  readonly groups: readonly string[];
+  /** Its own place among them, from 0. */
+  readonly index: number;
+}
+
 /** A snapshot's head as it is in a store. */
 export interface StoredMeta {
   readonly generation: number;
   readonly meta: SnapshotMeta;
+  /** Only in a file of `backup --all`. Releases up to 0.3 ignore it. */
+  readonly set?: SetPart | undefined;
 }
 
-export function packMeta({ generation, meta }: StoredMeta): Buffer {
+export function packMeta({ generation, meta, set }: StoredMeta): Buffer {
   const { keyspace, facts, configuration } = meta;
   const body = packr.pack([
     keyspace.level ?? FIRST_LEVEL,
@@ -89,7 +100,7 @@ export function packMeta({ generation, meta }: StoredMeta): Buffer {
     [facts.snapshot, facts.nextId, facts.totals.records, facts.totals.sum, facts.totals.bytes],
     keyspace.streamLimits ? [keyspace.streamLimits.entries, keyspace.streamLimits.bytes] : null,
     keyspace.programs ? packDatabase(keyspace.programs) : null,
-    ...laterFields(meta),
+    ...laterFields(meta, set),
   ]);
   const bytes = Buffer.allocUnsafe(4 + body.length);
   bytes.writeUInt32LE(crc32c(body, 0, body.length, 0) >>> 0, 0);
@@ -98,11 +109,12 @@ export function packMeta({ generation, meta }: StoredMeta): Buffer {
 }
 
 /** What later levels add. Fields that are not needed at the end are left out. */
-function laterFields({
-  keyspace: { checksum, feed, replaced },
-  outcomes = [],
-}: SnapshotMeta): unknown[] {
+function laterFields(
+  { keyspace: { checksum, feed, replaced }, outcomes = [] }: SnapshotMeta,
+  set: SetPart | undefined,
+): unknown[] {
   const fields = [checksum ?? 0, outcomes.map(packOutcomes)];
+  if (set !== undefined) return [...fields, feed ?? null, replaced?.map(packDatabase) ?? null, set];
   if (replaced !== undefined) return [...fields, feed ?? null, replaced.map(packDatabase)];
   if (feed !== undefined) return [...fields, feed];
   return fields.slice(0, outcomes.length > 0 ? 2 : Number(checksum !== undefined));
@@ -117,10 +129,18 @@ export function unpackMeta(bytes: Buffer): StoredMeta {
     );
   }
   const stored = unpackStored(bytes);
-  const wrong = nonsenseIn(stored.meta);
+  const wrong =
+    stored.set === undefined || isSetPart(stored.set) ? nonsenseIn(stored.meta) : 'its backup set';
   if (wrong !== null)
     throw new SnapshotError('SNAPSHOT_DAMAGED', `invalid snapshot metadata: ${wrong}`);
   return stored;
+}
+
+function isSetPart({ id, groups, index }: SetPart): boolean {
+  if (typeof id !== 'string' || !/^[\w-]{1,64}$/.test(id) || !Array.isArray(groups)) return false;
+  return (
+    groups.every((group) => typeof group === 'string') && Number.isInteger(index) && index in groups
+  );
 }
 
 function unpackStored(bytes: Buffer): StoredMeta {
@@ -141,12 +161,14 @@ function unpackStored(bytes: Buffer): StoredMeta {
     outcomes = [],
     feed,
     replaced,
+    set,
   ] = unpackr.unpack(bytes.subarray(4)) as Packed;
   if (!(level >= FIRST_LEVEL && level <= NEWEST_LEVEL)) {
     throw new SnapshotError('SNAPSHOT_FORMAT', unsupportedLevel('the snapshot', level));
   }
   return {
     generation,
+    ...(set && { set }),
     meta: {
       clusterId,
       index: asLogIndex(point[0]),
@@ -279,5 +301,6 @@ type Packed = [
   number?,
   PackedOutcomes[]?,
   (FeedState | null)?,
-  PackedDatabase[]?,
+  (PackedDatabase[] | null)?,
+  SetPart?,
 ];
