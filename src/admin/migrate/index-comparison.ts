@@ -36,6 +36,8 @@ const FIELD_FLAGS: readonly string[] = [
 ];
 /** A field begins with its identifier, name and type, each after a label. */
 const FIELD_HEAD = 6;
+/** While an index is built, as after an import, FT.INFO waits some seconds and then answers LOADING. */
+const MAX_WAITS = 100;
 const NO_COMMAND = /^ERR (unknown command|'.*' needs feature level)/;
 const NO_INDEX = /unknown index|no such index|not found/i;
 
@@ -75,10 +77,15 @@ export class Indexes {
   /** Null: one of these errors. */
   async #ask(words: readonly string[], ...expected: readonly RegExp[]): Promise<Reply> {
     if (this.#server === undefined) return null;
-    const reply = await this.#server.callSoon(words);
-    return isError(reply) && expected.some((one) => one.test(reply.text))
-      ? null
-      : this.#server.believe(reply);
+    let reply = await this.#server.callSoon(words);
+    for (
+      let left = MAX_WAITS;
+      left > 0 && isError(reply) && reply.text.startsWith('LOADING');
+      left--
+    )
+      reply = await this.#server.callSoon(words);
+    const error = isError(reply) ? reply.text : '';
+    return expected.some((one) => one.test(error)) ? null : this.#server.believe(reply);
   }
 }
 
