@@ -60,6 +60,7 @@ export function GroupCard(props: GroupProps): VNode {
           {group.hasAnswered
             ? `${workingVoters} of ${plural(voters, 'voter')} working · term ${term}`
             : 'no answer'}
+          {group.leaderZone && ` · prefers zone ${group.leaderZone}`}
         </span>
       </header>
       <Table
@@ -109,8 +110,11 @@ function columnsOf(cluster: ClusterView): Column<NodeView>[] {
   };
   const ago = (time: number | null): string =>
     time === null ? 'none' : `${age((cluster.time - time) / 1000)} ago`;
+  const hasZones = cluster.groups.some(({ nodes }) => nodes.some(({ details }) => details?.zone));
+  const zone: Column<NodeView> = { title: 'Zone', cell: ({ details }) => details?.zone || NO_VALUE };
   return [
     { title: 'Node', cell: (node) => <Name node={node} cluster={cluster} /> },
+    ...(hasZones ? [zone] : []),
     {
       title: 'Role',
       cell: ({ role, state }) =>

@@ -54,7 +54,7 @@ groups:
           summary: "Group {{ $labels.group }} has the problem {{ $labels.code }}. balsa-admin cluster status names the remedy."
       # Longer than a rolling restart takes.
       - alert: BalsaMisconfigured
-        expr: max by (job, code) (balsa_problem{job=~".+",code=~"settings-differ|failure-domain|unsafe-founding|one-data-member"}) == 1
+        expr: max by (job, code) (balsa_problem{job=~".+",code=~"settings-differ|failure-domain|unsafe-founding|one-data-member|leader-away|rule-away"}) == 1
         for: 30m
         labels: { severity: warning }
         annotations:

@@ -74,8 +74,8 @@ function configurationText(body: Buffer): string {
   const { change, members, databases } = unpackConfiguration(body);
   const what = change === null ? '' : `${change.kind} ${change.id}: `;
   const nodes = members.map(
-    ({ id, host, port, voting, isWitness }) =>
-      `${id} ${host}:${port}${isWitness ? ' witness' : ''}${voting ? '' : ' learner'}`,
+    ({ id, host, port, voting, isWitness, isReader }) =>
+      `${id} ${host}:${port}${isWitness ? ' witness' : ''}${voting ? '' : isReader ? ' reader' : ' learner'}`,
   );
   const count = databases === undefined ? '' : `, ${databases} databases`;
   return `${what}${nodes.join(', ') || 'no nodes'}${count}`;

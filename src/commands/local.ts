@@ -241,6 +241,7 @@ export interface ClusterNode {
   readonly ports?: { readonly plain: number; readonly tls: number };
   /** 0: it does not answer like Sentinel. */
   readonly sentinelPort: number;
+  readonly isReader?: true;
   readonly myself: boolean;
   readonly leader: boolean;
   readonly connected: boolean;
@@ -274,6 +275,8 @@ export interface Newcomer {
   readonly replaces?: number;
   /** It joins as a witness: a server of its own, or inside a server of another group. */
   readonly witness?: 'alone' | 'hosted';
+  /** It joins as a member that never votes. */
+  readonly isReader?: true;
 }
 
 /** An empty node's question whether this one is in a cluster. */

@@ -20,6 +20,9 @@ import type { Settings, SettingValue } from './settings.ts';
 import { defaultReading, type Reading, readValue } from './values.ts';
 import { quoteWord } from './words.ts';
 
+/** In ms. A follower asks its leader ten times a second, and needs time for the answer. */
+const MIN_STALENESS = 250;
+
 export type NameAndValue = readonly [name: string, value: string];
 
 export interface ConfigState {
@@ -323,7 +326,12 @@ const settingOf: ReadonlyMap<string, string> = new Map(
 const RESTATABLE = /^(standalone$|(http-)?port$|bind$|cluster-announce-|tls-|raft\.|ldap\.)/;
 
 /** Why these settings cannot hold together; null if they can. */
-export function conflictIn({ databases, raftMaxFeatureLevel }: Settings): string | null {
+export function conflictIn(settings: Settings): string | null {
+  const { databases, raftMaxFeatureLevel, raftMaxStaleness } = settings;
+  if (settings.raftReader && settings.raftWitness)
+    return 'raft.reader and raft.witness exclude each other: remove one';
+  if (raftMaxStaleness > 0 && raftMaxStaleness < MIN_STALENESS)
+    return `raft.max-staleness ${raftMaxStaleness} is too short to keep: use at least ${MIN_STALENESS} ms, or 0`;
   const limit = maxDatabases(raftMaxFeatureLevel);
   if (databases <= limit) return null;
   return `databases ${databases} needs feature level 2: use at most ${limit}, or raise raft.max-feature-level`;

@@ -76,6 +76,7 @@ const CLUSTER_PARAMETERS: readonly string[] = [
   'raft.id',
   'raft.init',
   'raft.witness',
+  'raft.reader',
   'raft.sharding',
   'raft.slot-config',
   'raft.follower-proxy',
@@ -153,8 +154,8 @@ function implyProxy(config: Config): void {
 
 /** With `standalone` or `replicaof` a server is its own cluster, unless it is to form or join another. */
 function implyInit(config: Config): void {
-  const { raftPeers, raftWitness, standalone } = config.settings;
-  if (raftPeers !== '' || raftWitness || config.isChosen('raft.init')) return;
+  const { raftPeers, raftWitness, raftReader, standalone } = config.settings;
+  if (raftPeers !== '' || raftWitness || raftReader || config.isChosen('raft.init')) return;
   if (standalone || config.get(['replicaof'])[0]?.[1] !== '') config.supply('raft.init', 'yes');
 }
 

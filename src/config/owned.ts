@@ -44,11 +44,12 @@ function ofAnyServer({ settings }: Config, { isNew, groups }: Ownership): Findin
 
 function ofOneNode({ settings }: Config, { isNew }: Ownership): Findings {
   const hasPeers = settings.raftPeers !== '';
-  const name = settings.raftWitness ? 'raft.witness' : 'raft.init off';
+  const role = settings.raftWitness ? 'raft.witness' : settings.raftReader && 'raft.reader';
+  const name = role || 'raft.init off';
   return [
     isNew &&
       !hasPeers &&
-      (settings.raftWitness || !settings.raftInit) &&
+      (role !== false || !settings.raftInit) &&
       `With ${name}, a server without data must join a cluster. Set raft.peers too`,
     hasPeers &&
       settings.enableAdvanceTime &&
@@ -60,6 +61,8 @@ function ofSeveralNodes(config: Config): Findings {
   const { bind } = config.settings;
   const meets = bind.some((address) => /^-?(127\.0\.0\.1|0\.0\.0\.0|\*)$/.test(address));
   return [
+    config.settings.raftReader &&
+      'With raft.reader none of the nodes would vote. Start a reader by itself, with raft.peers',
     bind.length > 0 && !meets && 'Several nodes meet at 127.0.0.1. Add it to bind',
     ...['unixsocket', 'raft.log-filename'].map(
       (name) =>

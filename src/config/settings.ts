@@ -81,6 +81,9 @@ export interface Settings
   raftAutoInit: boolean;
   raftAddressChangeDelay: number;
   readonly raftWitness: boolean;
+  readonly raftReader: boolean;
+  readonly raftMaxStaleness: number;
+  readonly raftLeaderZone: string;
   /** Addresses separated by commas; see {@link parsePeers}. */
   readonly raftPeers: string;
   /** 0: no limit. */

@@ -11,6 +11,8 @@ export interface Member {
   readonly isWitness?: true;
   /** A witness that runs inside a server of another group, whose address it shares. */
   readonly isHosted?: true;
+  /** A learner that is never promoted (SPEC, C8). Fixed when it joins. */
+  readonly isReader?: true;
 }
 
 /** What an entry of kind `configuration` changed, for INFO, logs and bookkeeping. */
@@ -46,6 +48,15 @@ export function isVoter(configuration: Configuration, id: NodeId): boolean {
   return findMember(configuration, id)?.voting === true;
 }
 
+export function isReader(configuration: Configuration, id: NodeId): boolean {
+  return findMember(configuration, id)?.isReader === true;
+}
+
+/** Whether a node is a member, and waits for no promotion. */
+export function hasJoined(configuration: Configuration, id: NodeId): boolean {
+  return isVoter(configuration, id) || isReader(configuration, id);
+}
+
 export function voterIds(configuration: Configuration): NodeId[] {
   const ids: NodeId[] = [];
   for (const member of configuration.members) if (member.voting) ids.push(member.id);
@@ -55,6 +66,11 @@ export function voterIds(configuration: Configuration): NodeId[] {
 /** The members that hold the dataset: all but the witnesses. */
 export function dataMembers(configuration: Configuration): Member[] {
   return configuration.members.filter((member) => member.isWitness !== true);
+}
+
+/** The data members that vote, or will once they have caught up. */
+export function electableMembers(configuration: Configuration): Member[] {
+  return dataMembers(configuration).filter((member) => member.isReader !== true);
 }
 
 export function dataVoterIds(configuration: Configuration): NodeId[] {

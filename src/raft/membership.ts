@@ -51,6 +51,10 @@ export function appendConfiguration(raft: RaftState, configuration: Configuratio
     voterChanges(before, configuration) <= 1,
     'a change of one voter leaves every two majorities a node in common',
   );
+  assert(
+    !configuration.members.some(({ voting, isReader }) => voting && isReader),
+    'a reader never votes',
+  );
   // New nodes are tracked before the append, which then is their first probe. One that was a member
   // before starts afresh: its old positions say nothing about its current disk.
   for (const { id } of configuration.members) {
@@ -69,7 +73,7 @@ export function appendConfiguration(raft: RaftState, configuration: Configuratio
  */
 export function onCatchUp(raft: RaftState, progress: Progress): void {
   const member = findMember(raft.configuration, progress.id);
-  if (member === undefined || member.voting || progress.caughtUp) return;
+  if (member === undefined || member.voting || member.isReader || progress.caughtUp) return;
   const round = progress.round;
   if (round !== null && progress.match < round.target) return;
   if (round !== null && raft.now - round.startedAt < raft.options.electionTimeout) {

@@ -15,7 +15,7 @@ import {
   onCommitRequest,
   requestCommits,
 } from './commit-notices.ts';
-import type { Configuration } from './configuration.ts';
+import { type Configuration, isReader } from './configuration.ts';
 import type { Effects } from './effects.ts';
 import {
   bootstrap,
@@ -199,9 +199,10 @@ export class Raft {
     return this.#raft.progress.get(id);
   }
 
-  /** The leader's view of the other nodes that are no witnesses. */
+  /** The leader's view of the other nodes that are neither witnesses nor readers. */
   dataProgress(): Progress[] {
-    return [...this.progress()].filter(({ id }) => !this.isWitness(id));
+    const all = [...this.progress()];
+    return all.filter(({ id }) => !this.isWitness(id) && !isReader(this.configuration, id));
   }
 
   advanceTo(now: MonotonicMs): void {

@@ -1,5 +1,5 @@
 import { after, NO_NODE, type NodeId } from '../base/ids.ts';
-import { dataVoterIds, isVoter } from './configuration.ts';
+import { dataVoterIds, isReader, isVoter } from './configuration.ts';
 import type { ReplayNotice } from './message.ts';
 import { becomeFollower } from './roles.ts';
 import { replicateToAll } from './sending.ts';
@@ -24,12 +24,14 @@ export type TransferRefusal =
   | 'not leader'
   | 'leader transfer is in progress'
   | 'invalid node id'
+  | 'a reader cannot take over'
   | 'a witness cannot take over';
 
 /** Starts a transfer to `target`. Returns why that is not possible, or null. */
 export function startTransfer(raft: RaftState, target: NodeId): TransferRefusal | null {
   if (raft.role !== 'leader') return 'not leader';
   if (raft.transferTarget !== NO_NODE) return 'leader transfer is in progress';
+  if (isReader(raft.configuration, target)) return 'a reader cannot take over';
   if (target === raft.self || !isVoter(raft.configuration, target)) return 'invalid node id';
   if (raft.configurations.isWitness(target)) return 'a witness cannot take over';
   raft.transferTarget = target;

@@ -103,10 +103,11 @@ export function packConfiguration(configuration: Configuration): Buffer {
   ]);
 }
 
-/** A witness (level 2) has a fifth field. */
+/** A witness (level 2) and a reader (level 4) have a fifth field. */
 function packMember(member: Member): (string | number | boolean)[] {
   const fields = [member.id, member.host, member.port, member.voting];
   if (member.isWitness === true) fields.push(member.isHosted === true ? 'hosted' : 'witness');
+  else if (member.isReader === true) fields.push('reader');
   return fields;
 }
 
@@ -159,6 +160,7 @@ function unpackMember(value: unknown): Member {
   if (typeof port !== 'number' || typeof voting !== 'boolean') throw malformed(value);
   const member = { id: asNodeId(id), host, port, voting };
   if (role === undefined) return member;
+  if (role === 'reader') return { ...member, isReader: true };
   if (role === 'witness') return { ...member, isWitness: true };
   if (role === 'hosted') return { ...member, isWitness: true, isHosted: true };
   throw malformed(value);

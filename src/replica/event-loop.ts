@@ -221,10 +221,18 @@ export class EventLoop {
     if (this.#setup.witness === null) replica.snapshots.checkpoints.turn();
   }
 
-  /** The log says which members are witnesses, and a node must be started as what it is. */
+  /** The log says which members are witnesses or readers, and a node must be started as what it is. */
   #hasRightRole(): boolean {
     const { configuration, self } = this.#replica.raft;
     const member = findMember(configuration, self);
+    const { raftReader = false } = this.#replica.settings;
+    if (member !== undefined && (member.isReader === true) !== raftReader) {
+      this.#setup.events.unfit(
+        `Node ${self} joined as a ${raftReader ? 'voter' : 'reader'}, but raft.reader is ` +
+          `${raftReader ? 'yes' : 'no'}. Correct the setting, or remove the node and join it again`,
+      );
+      return false;
+    }
     const isWitness = this.#setup.witness !== null;
     if (member === undefined || (member.isWitness === true) === isWitness) return true;
     this.#setup.events.unfit(

@@ -1,5 +1,5 @@
 import { asLogIndex, type NodeId } from '../base/ids.ts';
-import { findMember, isVoter } from '../raft/configuration.ts';
+import { findMember, hasJoined, isReader } from '../raft/configuration.ts';
 import type { Raft } from '../raft/raft.ts';
 import type { SlowStart } from './applying/slow-start.ts';
 import type { ClockTalk } from './clock-talk.ts';
@@ -193,7 +193,7 @@ export class Reception {
     const isAnswer = message.kind === 'heartbeat-response' || message.kind === 'append-response';
     const isSame =
       readConfirmed === raft.readConfirmed && commit === raft.commit && term === raft.term;
-    if (isAnswer && !isVoter(raft.configuration, from)) turns.requestChores();
+    if (isAnswer && !hasJoined(raft.configuration, from)) turns.requestChores();
     else if (!isAnswer || !isSame || raft.hasOutput) turns.requestForCore();
     else turns.arm(raft.deadline, raft.now);
     turns.acknowledged();
@@ -205,16 +205,19 @@ export class Reception {
     const { members } = raft.configuration;
     // A new node is told the time before it knows the members of its cluster.
     const isStranger = members.length > 0 && findMember(raft.configuration, from) === undefined;
-    return clockTalk.heard(from, from === raft.leader, header, !isStranger);
+    const hasSay = !isStranger && !isReader(raft.configuration, from);
+    return clockTalk.heard(from, from === raft.leader, header, hasSay);
   }
 
   /** A refusal needs no answer: the sender does not wait for long. */
   #handOver(to: NodeId, term: number): void {
-    const { raft, wake, turns } = this.#setup;
+    const { raft, wake, turns, events } = this.#setup;
     wake();
     const isTooSoon =
       term === this.#handover.term && raft.now < this.#handover.at + HANDOVER_INTERVAL;
-    if (term !== raft.term || isTooSoon || raft.transfer(to) !== null) return;
+    if (term !== raft.term || isTooSoon) return;
+    if (raft.acceptsProposals) events.beforeTransfer();
+    if (raft.transfer(to) !== null) return;
     this.#handover = { term, at: raft.now };
     turns.requestChores();
   }

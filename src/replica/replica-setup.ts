@@ -41,6 +41,7 @@ export interface ReplicaSettings
   readonly raftLogFsync: boolean;
   readonly stopWritesOnBgsaveError: boolean;
   readonly raftQuorumReads: 'yes' | 'no' | 'lease';
+  readonly raftReader?: boolean;
   readonly raftStandalonePort?: number;
   readonly raftLogDisableApply: boolean;
   /** Test hook: microseconds before each entry is applied. */

@@ -27,3 +27,11 @@ export const NOT_SENT: ErrorReply = new ErrorReply('NOTLEADER Failed to proxy co
 export const NO_REPLY_FROM_GROUP: ErrorReply = new ErrorReply(
   'TIMEOUT no reply from the group that serves the slot',
 );
+
+export const READER_NEEDS_LEVEL: ErrorReply = new ErrorReply(
+  'ERR a reader needs feature level 4, and the cluster is below it. Upgrade all nodes, and check ' +
+    'raft.max-feature-level',
+);
+export const READER_CANNOT_LEAD: ErrorReply = new ErrorReply(
+  'ERR this node is a reader, and cannot lead. Send the command to a voter',
+);

@@ -46,6 +46,7 @@ import { TimeAdvance } from './owner/time-advance.ts';
 import { Announcer } from './policy/announcements.ts';
 import { SaveRules } from './policy/save-rules.ts';
 import { SharedSettings } from './policy/shared-settings.ts';
+import { StalenessBound } from './policy/staleness.ts';
 import { ProxyClient } from './proxy/client.ts';
 import { ProxyLinks } from './proxy/links.ts';
 import { ProxyObservation } from './proxy/observation.ts';
@@ -117,6 +118,7 @@ export class Server
   readonly replication: Replication;
   readonly saving: Saving;
   readonly status: Status;
+  readonly staleness: StalenessBound = new StalenessBound(this);
   timings: Timings | null = null;
   replyHook: SessionHost['replyHook'] = null;
   readonly dataPort: DataPort;

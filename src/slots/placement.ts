@@ -6,6 +6,7 @@ export const MAX_RULES = 64;
 export const MAX_AUTOMATIC_RULES = 32;
 export const MAX_SPREAD_PREFIXES = 128;
 export const MAX_PREFIX_BYTES = 128;
+export const MAX_ZONE_BYTES = 128;
 
 /** The keys that a rule is about. A prefix is a byte string, and holds in every database without a rule. */
 export type Scope = { readonly db: number } | { readonly prefix: string };
@@ -13,6 +14,8 @@ export type Rule = Scope & {
   readonly slot: number;
   /** A node has added it, from level 4 on. Its prefix is compared with a key's hash tag, if that has one. */
   readonly isAutomatic?: true;
+  /** From level 4 on: the slot belongs in a group with this `raft.leader-zone`. It is a byte string. */
+  readonly zone?: string;
 };
 export type PrefixRule = Extract<Rule, { readonly prefix: string }>;
 /** A rule that would have given one slot to so many sampled commands. */
@@ -43,20 +46,30 @@ export function hasSameAutomaticRules(a?: Placement, b?: Placement): boolean {
   return JSON.stringify(automaticRules(a)) === JSON.stringify(automaticRules(b));
 }
 
-/** Whether the two are the same, or differ only by what automatic placement does. */
+/** Whether the two are the same, or differ only by zones and by what automatic placement does. */
 export function hasSameManualRules(
   a: Placement = NO_PLACEMENT,
   b: Placement = NO_PLACEMENT,
 ): boolean {
   if (a === b || !(needsFourthLevel(a) || needsFourthLevel(b))) return isSamePlacement(a, b);
   const manual = ({ rules }: Placement): string =>
-    JSON.stringify(rules.filter(({ isAutomatic }) => isAutomatic !== true));
+    JSON.stringify(rules.filter(({ isAutomatic }) => isAutomatic !== true).map(withoutZone));
   return manual(a) === manual(b);
+}
+
+export function withoutZone({ zone: _, ...rule }: Rule): Rule {
+  return rule;
 }
 
 /** Whether it has fields that release 0.3 does not know. */
 export function needsFourthLevel(placement: Placement = NO_PLACEMENT): boolean {
-  return placement.spread !== undefined || automaticRules(placement).length > 0;
+  return (
+    placement.spread !== undefined || automaticRules(placement).length > 0 || hasZones(placement)
+  );
+}
+
+export function hasZones({ rules }: Placement): boolean {
+  return rules.some(({ zone }) => zone !== undefined);
 }
 
 const OPEN_BRACE = 0x7b;

@@ -4,10 +4,12 @@ import {
   MAX_PREFIX_BYTES,
   MAX_RULES,
   MAX_SPREAD_PREFIXES,
+  MAX_ZONE_BYTES,
   NO_PLACEMENT,
   type Placement,
   type Rule,
   type Scope,
+  withoutZone,
 } from './placement.ts';
 import type { SlotState } from './state.ts';
 
@@ -21,6 +23,8 @@ export interface RuleChange {
   readonly scopes: readonly Scope[];
   /** For all rules that are added; undefined: each gets the slot of its name. */
   readonly slot?: number | undefined;
+  /** The home of all rules that are named, also of existing ones. Empty: they have none any more. */
+  readonly zone?: string | undefined;
 }
 
 /** Printable, and different for different scopes. */
@@ -44,7 +48,7 @@ export function ruleFor(rules: readonly Rule[], scope: Scope): Rule | undefined 
  */
 export function changedRules(
   before: readonly Rule[],
-  { action, scopes, slot }: RuleChange,
+  { action, scopes, slot, zone }: RuleChange,
 ): readonly Rule[] | string {
   if (action === 'drop') {
     const dropped = new Set(scopes.map(scopeText));
@@ -67,7 +71,28 @@ export function changedRules(
       slot: slot ?? known?.slot ?? slotOfKey('db' in scope ? `db${scope.db}` : scope.prefix),
     });
   }
-  return rules;
+  return zone === undefined ? rules : withZone(rules, scopes, zone);
+}
+
+function withZone(
+  before: readonly Rule[],
+  scopes: readonly Scope[],
+  zone: string,
+): readonly Rule[] | string {
+  if (zone.length > MAX_ZONE_BYTES)
+    return `a zone has at most ${MAX_ZONE_BYTES} bytes, not ${zone.length}`;
+  const named = new Set(scopes.map(scopeText));
+  const rules = before.map((rule): Rule => {
+    if (!named.has(scopeText(rule)) || (rule.zone ?? '') === zone) return rule;
+    return zone === '' ? withoutZone(rule) : { ...rule, zone };
+  });
+  const slots = rules.filter((rule) => rule.zone === zone).map(({ slot }) => slot);
+  const rival = rules.find((rule) => (rule.zone ?? zone) !== zone && slots.includes(rule.slot));
+  if (rival?.zone === undefined) return rules;
+  return (
+    `slot ${rival.slot} also has ${scopeText(rival)}, which is homed in zone ${nameText(rival.zone)}. ` +
+    'Name both rules, or choose another slot'
+  );
 }
 
 function whyInvalid(rules: readonly Rule[], prefix: string): string | null {

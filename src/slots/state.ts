@@ -19,6 +19,8 @@ export interface GroupNode {
   readonly tlsPort?: number;
   /** The group's leader has no link to it. `leader`: it led when it was last seen. */
   readonly down?: 'leader' | 'follower';
+  /** It never votes. From feature level 4 on. */
+  readonly isReader?: true;
 }
 
 /** What a group says about itself. The higher version is the newer one. */

@@ -53,6 +53,8 @@ export interface GroupView {
   readonly hasAnswered: boolean;
   readonly term: number;
   readonly leaderId: number | null;
+  /** Its `raft.leader-zone`, which may be empty. */
+  readonly leaderZone: string;
   readonly voters: number;
   /** Voters that are reachable and can store entries. */
   readonly workingVoters: number;
@@ -77,7 +79,7 @@ export interface ReplicaView extends ReplicaStatus {
 export interface NodeView {
   readonly id: number;
   readonly address: string;
-  readonly role: 'leader' | 'follower' | 'candidate' | 'learner' | 'witness';
+  readonly role: 'leader' | 'follower' | 'candidate' | 'learner' | 'witness' | 'reader';
   /** `silent`: connected, but it does not report. It is busy, or runs an older release. */
   readonly state: 'up' | 'loading' | 'silent' | 'down' | 'unknown';
   /** Committed entries that it has not applied. */
@@ -88,6 +90,8 @@ export interface NodeView {
 
 export interface NodeDetails {
   readonly version: string;
+  /** Its `availability-zone`, which may be empty. */
+  readonly zone: string;
   readonly httpPort: number;
   readonly uptimeSeconds: number;
   readonly appliedIndex: number;

@@ -77,6 +77,7 @@ function viewOf({ id, slots, nodes, answer }: GroupSurvey): GroupView {
     hasAnswered: false,
     term: 0,
     leaderId: null,
+    leaderZone: '',
     voters: nodes.length,
     workingVoters: 0,
     isDurable: true,

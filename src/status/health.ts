@@ -1,8 +1,9 @@
 import { addressText } from '../base/address.ts';
 import type { GroupView, NodeDetails, NodeView, ReplicaView } from './api-types.ts';
+import { leaderZoneOf, zoneText } from './leader-zone.ts';
 import { brokenLinks, isForked, isHeard } from './links.ts';
 import { nodeProblems } from './node-problems.ts';
-import { type Problem, problem } from './problems.ts';
+import { isFault, type Problem, problem } from './problems.ts';
 import { IMPORTING } from './readiness.ts';
 import { differencesInGroup } from './settings.ts';
 import type { GroupReports, MemberStatus, NodeStatus } from './types.ts';
@@ -69,8 +70,9 @@ export function groupView({ reports, hasAskedAll, absences = {} }: GroupReports)
     term,
     leaderId,
     voters: voters.length,
+    leaderZone: zoneText(leaderZoneOf(informed)),
     workingVoters,
-    isDurable: reports.every(isDurable),
+    isDurable: reports.every((report) => isOfReader(report) || isDurable(report)),
     failuresTolerated: spare < 0 ? null : spare,
     problems: [
       ...quorumProblems(first, { voters: voters.length, workingVoters, leaderId }),
@@ -94,9 +96,18 @@ export function reportedProblems(informed: NodeStatus, all: readonly NodeStatus[
     ...shapeProblems(informed),
     // The other side of a fork takes no entries, however fast it is.
     ...(isForked(informed) ? [] : slowProblems(informed)),
-    ...all.flatMap(nodeProblems),
+    ...all.flatMap((report) => nodeProblems(report).map((one) => weighed(one, isOfReader(report)))),
     ...differencesInGroup(all),
   ];
+}
+
+function isOfReader({ serving }: NodeStatus): boolean {
+  return serving?.isFreshReader !== undefined;
+}
+
+/** A group needs no reader, so a reader's fault is none of the group. */
+function weighed(found: Problem, isReader: boolean): Problem {
+  return isReader && isFault(found) ? problem('reader-impaired', found.text) : found;
 }
 
 function slowProblems({ raft, log }: NodeStatus): Problem[] {
@@ -104,14 +115,15 @@ function slowProblems({ raft, log }: NodeStatus): Problem[] {
     if (!member.isSlow) return [];
     const lag = log.commitIndex - (member.progress?.match ?? 0);
     return problem(
-      'node-slow',
+      member.isReader ? 'reader-impaired' : 'node-slow',
       `${member.isWitness ? 'Witness' : 'Node'} ${addressText(member)} is slow: it lacks ${lag} committed ` +
         'entries, and is seconds behind its leader. If that lasts, check its network, disk and CPU',
     );
   });
 }
 
-function shapeProblems({ raft: { members } }: NodeStatus): Problem[] {
+function shapeProblems({ raft }: NodeStatus): Problem[] {
+  const members = raft.members.filter(({ isReader }) => !isReader);
   const withData = members.filter(({ isWitness }) => !isWitness).length;
   const voters = members.filter(({ voting }) => voting).length;
   if (voters === 2 && withData === members.length) return [problem('no-witness', NO_WITNESS)];
@@ -160,6 +172,7 @@ function nodeView(
   else if (report?.raft.role?.endsWith('candidate') === true) role = 'candidate';
   let state: NodeView['state'] = group.isLinked ? 'silent' : 'down';
   if (member.isWitness) role = 'witness';
+  if (member.isReader) role = 'reader';
   // A witness is not asked for a report.
   if ((member.isWitness || !group.hasAskedAll) && group.isLinked) state = 'up';
   if (report !== undefined) state = report.raft.state === 'up' ? 'up' : 'loading';
@@ -177,6 +190,7 @@ function detailsOf(report: NodeStatus): NodeDetails {
   const { server, log, memory, databases } = report;
   return {
     version: server.version,
+    zone: zoneText(server.zone),
     httpPort: server.httpPort,
     uptimeSeconds: server.uptimeSeconds,
     appliedIndex: log.appliedIndex,
@@ -235,6 +249,13 @@ function sourceProblems({ replication }: NodeStatus): Problem[] {
 /** Of a member without a report. `absence`: why a client got none. */
 function stateProblems({ address, state, role, details }: NodeView, absence?: string): Problem[] {
   const node = `${role === 'witness' ? 'Witness' : 'Node'} ${address}`;
+  if (role === 'reader' && (absence !== undefined || state === 'down'))
+    return [
+      problem(
+        'reader-impaired',
+        `Reader ${address} is down or unreachable. Start it, or remove it`,
+      ),
+    ];
   if (absence !== undefined) return [problem('node-down', absence)];
   if (state === 'down')
     return [problem('node-down', `${node} is down or unreachable. ${BRING_BACK}`)];

@@ -80,7 +80,9 @@ function ofWitnesses({ raft }: NodeStatus): Finding[] {
 }
 
 function ofData({ raft, serving, log: { checksum, storage, durability } }: NodeStatus): Finding[] {
-  const isLearner = raft.members.some(({ id, voting }) => id === raft.nodeId && !voting);
+  const isLearner = raft.members.some(
+    ({ id, voting, isReader }) => id === raft.nodeId && !voting && !isReader,
+  );
   return [
     raft.state === 'loading' && !serving?.isCopy && ['node-loading', 'is loading its dataset'],
     raft.state === 'up' && isLearner && ['catching-up', 'is catching up, and has no vote yet'],

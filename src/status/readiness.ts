@@ -57,7 +57,9 @@ function ofStorage({ raft, log, serving }: Report): Unready | null {
 function ofDataset({ raft, log, serving }: Report): Unready | null {
   const behind = (how: string): Unready => unready('catching-up', `catching up: ${how}`);
   if (serving.isImporting) return unready('importing', IMPORTING);
-  if (!serving.isVoter) return behind('not a voter yet');
+  if (serving.isFreshReader === false)
+    return unready('reader-impaired', 'it may be further behind than raft.max-staleness');
+  if (!serving.isVoter && !serving.isFreshReader) return behind('not a voter yet');
   if (serving.knowsNoSlots)
     return unready('slots-unassigned', 'no slots: this group is not linked to a cluster');
   if (serving.isSlow) return unready('node-slow', 'slow: it is seconds behind its leader');

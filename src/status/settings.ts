@@ -26,6 +26,7 @@ const OF_CLUSTER: readonly string[] = [
 const OF_GROUP: readonly string[] = [
   ...['maxmemory', 'min-replicas-to-write', 'min-replicas-max-lag', 'replica-serve-stale-data'],
   ...['replica-field-ttls', 'raft.follower-proxy', 'raft.election-timeout', 'raft.request-timeout'],
+  'raft.leader-zone',
 ];
 
 export const COMPARED_SETTINGS: readonly string[] = [...OF_CLUSTER, ...OF_GROUP];

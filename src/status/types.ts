@@ -29,6 +29,8 @@ export interface NodeStatus {
   readonly admission?: AdmissionStatus;
   /** By address, the zones of its group's witnesses, which send no report. */
   readonly witnessZones?: Readonly<Record<string, string>>;
+  /** It is in the preferred zone, but has lately been told to give up its leadership. */
+  readonly hasHandedOver?: boolean;
   /** By name, those that should agree between nodes. A witness has none. */
   readonly settings?: Readonly<Record<string, string>>;
 }
@@ -46,6 +48,8 @@ export interface ServingStatus {
   readonly isLeftBehind: boolean;
   readonly isImporting: boolean;
   readonly isVoter: boolean;
+  /** Only on a reader: whether it is within its bound on staleness. */
+  readonly isFreshReader?: boolean;
   /** It has a slot map in which no group holds a slot. */
   readonly knowsNoSlots: boolean;
   /** Its leader says that it lacks entries which were committed seconds ago. */
@@ -123,6 +127,7 @@ export interface MemberStatus {
   readonly port: number;
   readonly voting: boolean;
   readonly isWitness: boolean;
+  readonly isReader?: boolean;
   /** The reporting node's link to it; null for that node itself. */
   readonly link: LinkStatus | null;
   /** Only a leader knows: its last entry that is on this member's disk, and how long it is silent. */

@@ -233,3 +233,21 @@ t.test('the test hook changes only the view of the node it is called on', (t) =>
   t.same(node.take().persists, []);
   t.end();
 });
+
+t.test('a reader that has caught up is not promoted, and commits nothing', (t) => {
+  const node = new Solo().lead().settle(2, 3);
+  const { raft } = node;
+  raft.proposeConfiguration(
+    withLearner(raft.configuration, { ...member(4, false), isReader: true }),
+  );
+  node.settle(4);
+  t.ok(raft.commit < raft.last);
+  node.settle(2, 3, 4);
+  t.equal(raft.promotable, 0);
+  t.equal(raft.transfer(asNodeId(4)), 'a reader cannot take over');
+  t.throws(
+    () => raft.proposeConfiguration(withPromotion(raft.configuration, asNodeId(4))),
+    /never votes/,
+  );
+  t.end();
+});

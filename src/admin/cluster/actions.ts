@@ -8,13 +8,14 @@ import { whyMapIsNeeded } from '../../slots/unsharding.ts';
 import { AdminError, DONE } from '../tools.ts';
 import { requireOneSet } from './backup-set.ts';
 import { askGiven, enlist, link, planTeams, type Team, teamText } from './enlist.ts';
+import { holdingsOf, requireHomes, requireZone } from './homes.ts';
 import { onLeader, resurvey, working } from './leaders.ts';
 import { findMoved } from './moved.ts';
 import type { Nodes } from './nodes.ts';
-import { planMoves } from './plans.ts';
+import { planHomeMoves, planMoves } from './plans.ts';
 import { awaitsWitness, crossSlotWarnings, obstaclesOf } from './problems.ts';
 import { atRest, moveText, runMoves, spreadLeaders } from './rebalance.ts';
-import { changeRules, gatheringMoves, plannedRules, suggestionTexts } from './rules.ts';
+import { changeRules, gatheringMoves, plannedRules, rulesOf, suggestionTexts } from './rules.ts';
 import { showStatus } from './status.ts';
 import {
   type Cluster,
@@ -24,6 +25,7 @@ import {
   serversOf,
   shortId,
   survey,
+  withReaders,
 } from './survey.ts';
 import { placeWitnesses, requireWitnessHosts } from './witnesses.ts';
 
@@ -92,7 +94,8 @@ async function existingGroups(
   for (const { address, group, status } of servers) {
     // A restored group has the id of the original, but other members.
     const isIt = ({ id }: Member): boolean => id === status.raft.nodeId;
-    if (group === null || found.get(group)?.members.some(isIt) === true) continue;
+    const known = found.get(group ?? '');
+    if (group === null || (known !== undefined && withReaders(known).some(isIt))) continue;
     seeds.push(address);
     for (const one of (await survey(nodes, address)).groups) add(one);
   }
@@ -222,13 +225,22 @@ export async function balance(
   const empty = servers.filter(({ group }) => group === null);
   const teams = planTeams(groups, empty, { copies, free: [] });
   const fresh = teams.filter(({ group }) => group === null);
-  const suggestions = suggestionTexts(cluster, plannedRules(cluster, rules));
+  const planned = [
+    ...holdingsOf(cluster),
+    ...fresh.map(({ added }, i) => ({
+      id: `new ${i + 1}`,
+      slots: [],
+      zone: added[0]?.leaderZone ?? '',
+    })),
+  ];
+  const allRules = plannedRules(cluster, rules);
+  requireZone(rules, planned);
+  const suggestions = suggestionTexts(cluster, allRules);
   announce(nodes, groups, teams);
   await changeRules(nodes, cluster, rules, wishes.isDryRun);
   for (const line of suggestions) nodes.tools.out(line);
   if (wishes.isDryRun) {
-    const planned = fresh.map((_, i) => ({ id: `new ${i + 1}`, slots: [] }));
-    for (const move of planMoves([...groups, ...planned]))
+    for (const move of planMoves(planned, undefined, allRules))
       nodes.tools.out(`would move ${moveText(move)}`);
     return DONE;
   }
@@ -236,7 +248,7 @@ export async function balance(
     await enlist(nodes, teams, seed);
     cluster = await complete(nodes, seed, groups.length + fresh.length);
   }
-  await runMoves(nodes, cluster, planMoves(cluster.groups));
+  await runMoves(nodes, cluster, planMoves(holdingsOf(cluster), undefined, allRules));
   await spreadLeaders(nodes, await working(nodes, await resurvey(nodes, cluster)));
   await placeWitnesses(nodes, cluster);
   return finish(nodes, cluster);
@@ -250,6 +262,8 @@ export async function keep(
   { isDryRun, gathers }: { readonly isDryRun: boolean; readonly gathers: boolean },
 ): Promise<number> {
   let cluster = await atRest(nodes, await survey(nodes, seed));
+  const rules = plannedRules(cluster, change);
+  requireZone(change, holdingsOf(cluster));
   try {
     await changeRules(nodes, cluster, change, isDryRun);
   } catch (error) {
@@ -261,8 +275,13 @@ export async function keep(
   if (isDryRun && gathers)
     for (const move of gatheringMoves(cluster))
       nodes.tools.out(`would move, if keys are in the way, ${moveText(move)}`);
-  if (isDryRun) return DONE;
-  if (gathers) await runMoves(nodes, cluster, planMoves(cluster.groups));
+  const holdings = holdingsOf(cluster);
+  const homeMoves = change.zone ? planHomeMoves(holdings, rules) : [];
+  if (isDryRun) {
+    for (const move of homeMoves) nodes.tools.out(`would move ${moveText(move)}`);
+    return DONE;
+  }
+  await runMoves(nodes, cluster, gathers ? planMoves(holdings, undefined, rules) : homeMoves);
   return finish(nodes, cluster);
 }
 
@@ -287,7 +306,11 @@ export async function remove(
   } else {
     requireWitnessHosts(others.groups, before.members);
     const cluster = await atRest(nodes, found);
-    const moves = planMoves(cluster.groups, id);
+    requireHomes(
+      cluster,
+      cluster.groups.filter((group) => group.id !== id),
+    );
+    const moves = planMoves(holdingsOf(cluster), id, rulesOf(cluster));
     if (isDryRun) for (const move of moves) out(`would move ${moveText(move)}`);
     else {
       await runMoves(nodes, cluster, moves);
@@ -318,7 +341,7 @@ export async function unshard(nodes: Nodes, seed: string, { isDryRun }: Wishes):
 
 /** The id of the group with this address among its members, or this beginning of its id. */
 function groupNamed({ groups, forgotten }: Cluster, name: string): string {
-  const at = groups.find(({ members }) => members.some(({ address }) => address === name));
+  const at = groups.find((group) => withReaders(group).some(({ address }) => address === name));
   const ids = [...groups.map(({ id }) => id), ...forgotten].filter((id) => id.startsWith(name));
   const [id = at?.id, second] = ids;
   if (id !== undefined && second === undefined) return id;
@@ -327,8 +350,9 @@ function groupNamed({ groups, forgotten }: Cluster, name: string): string {
 }
 
 /** A node learns of its removal from the other members, and none of them will be left. */
-function warnOfAbsent({ tools }: Nodes, { id, members }: Group): void {
-  for (const { address, server } of members) {
+function warnOfAbsent({ tools }: Nodes, group: Group): void {
+  const { id } = group;
+  for (const { address, server } of withReaders(group)) {
     if (typeof server !== 'string') continue;
     tools.error(
       `balsa-admin: WARNING: the member at ${address} does not answer, so it will not learn that group ` +
@@ -348,7 +372,7 @@ async function release(nodes: Nodes, others: Cluster, id: string): Promise<void>
   warnOfAbsent(nodes, group);
   const rank = (server: Server | string): number =>
     typeof server === 'string' ? 0 : server === group.leader ? 2 : 1;
-  const members = group.members.toSorted((a, b) => rank(a.server) - rank(b.server));
+  const members = withReaders(group).toSorted((a, b) => rank(a.server) - rank(b.server));
   for (const [i, member] of members.entries()) {
     nodes.tools.out(`removing ${member.address} from group ${shortId(id)}`);
     await onLeader(nodes, { ...group, members: members.slice(i) }, [

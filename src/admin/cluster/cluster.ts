@@ -14,8 +14,9 @@ const MAX_COPIES = 9;
 const HELP = `balsa-admin cluster create HOST:PORT... [--copies N] [--dry-run]
 balsa-admin cluster status HOST:PORT [--json]
 balsa-admin cluster balance HOST:PORT [NEW-HOST:PORT...] [--copies N] [--dry-run]
-                            [--keep-prefix PREFIX]... [--keep-db N]...
-balsa-admin cluster keep HOST:PORT [--prefix PREFIX]... [--db N]... [--slot N] [--gather] [--dry-run]
+                            [--keep-prefix PREFIX]... [--keep-db N]... [--keep-zone ZONE]
+balsa-admin cluster keep HOST:PORT [--prefix PREFIX]... [--db N]... [--slot N] [--zone ZONE]
+                         [--gather] [--dry-run]
 balsa-admin cluster unkeep HOST:PORT [--prefix PREFIX]... [--db N]... [--gather] [--dry-run]
 balsa-admin cluster repair HOST:PORT... [--copies N] [--dry-run]
 balsa-admin cluster remove HOST:PORT GROUP [--dry-run]
@@ -47,6 +48,7 @@ for leave, omit the members that have left.
 
   --copies N            members of a group; default: 3, and for balance and repair that of the largest group
   --slot N              the slot of all rules given; default: one for each, by its name
+  --zone ZONE           keep the rules given in a group with this raft.leader-zone; '' ends that
   --gather              if keys are in the way, move all slots to one group first; then even out the slots
   --dry-run             show the plan and change nothing
   --json                print one JSON object
@@ -82,7 +84,7 @@ const ACTIONS: Readonly<Record<string, Action>> = {
     },
   },
   balance: {
-    values: ['copies'],
+    values: ['copies', 'keep-zone'],
     flags: ['dry-run'],
     lists: ['keep-prefix', 'keep-db'],
     run: (nodes, options) =>
@@ -127,7 +129,7 @@ const ACTIONS: Readonly<Record<string, Action>> = {
 
 function ruleAction(action: 'add' | 'drop'): Action {
   return {
-    values: action === 'add' ? ['slot'] : [],
+    values: action === 'add' ? ['slot', 'zone'] : [],
     flags: ['dry-run', 'gather'],
     lists: ['prefix', 'db'],
     run(nodes, options) {

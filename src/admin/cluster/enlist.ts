@@ -113,6 +113,15 @@ function fill(vacancies: readonly Vacancy[], empty: readonly Server[]): Team[] {
     .filter(({ added }) => added.length > 0);
 }
 
+function refuseReaders(empty: readonly Server[]): void {
+  const reader = empty.find(({ status }) => status.serving?.isFreshReader !== undefined);
+  if (reader === undefined) return;
+  throw new AdminError(
+    `${reader.address} has raft.reader, and cannot fill the place of a voter. Leave it out, and send it ` +
+      'RAFT.CLUSTER JOIN with the address of a member of its group',
+  );
+}
+
 function surplusOf(vacancies: readonly Vacancy[], empty: readonly Server[]): number {
   return vacancies.reduce((left, { wiped, seats }) => left - wiped.length - seats, empty.length);
 }
@@ -127,6 +136,7 @@ export function planTeams(
   empty: readonly Server[],
   { copies, free }: { readonly copies: number; readonly free: readonly SlotRange[] },
 ): Team[] {
+  refuseReaders(empty);
   for (const group of groups) {
     const [wiped] = group.leader === null ? wipedMembers(group, empty) : [];
     if (wiped === undefined) continue;
@@ -161,6 +171,7 @@ export function planRepairs(
   empty: readonly Server[],
   wanted: number | undefined,
 ): { readonly teams: Team[]; readonly spares: Server[] } {
+  refuseReaders(empty);
   const largest = Math.max(...groups.map(({ members }) => members.length));
   const lacksVote =
     groups.length === 1 && largest === 2 && groups.flatMap(witnessesOf).length === 0;

@@ -1,10 +1,11 @@
 import { AdminError, DONE } from '../tools.ts';
 import { remove, type Wishes } from './actions.ts';
+import { requireHomes } from './homes.ts';
 import { onLeader, resurvey, working } from './leaders.ts';
 import type { Nodes } from './nodes.ts';
 import { witnessesOf } from './problems.ts';
 import { transferLeadership } from './rebalance.ts';
-import { type Cluster, type Group, type Member, shortId, survey } from './survey.ts';
+import { type Cluster, type Group, type Member, shortId, survey, withReaders } from './survey.ts';
 import { placeWitnesses, requireWitnessHosts } from './witnesses.ts';
 
 /**
@@ -18,7 +19,7 @@ export async function leave(
 ): Promise<number> {
   const leaves = ({ address }: Member): boolean => addresses.includes(address);
   const cluster = await working(nodes, await survey(nodes, seed));
-  const members = cluster.groups.flatMap((group) => group.members);
+  const members = cluster.groups.flatMap(withReaders);
   const unknown = addresses.find((given) => !members.some(({ address }) => address === given));
   if (cluster.groups.flatMap(witnessesOf).some(({ address }) => address === unknown))
     throw new AdminError(
@@ -29,9 +30,10 @@ export async function leave(
       `${unknown} is no member: use the addresses that cluster status shows, and omit those that have left`,
     );
   const staying = cluster.groups.filter((group) => !group.members.every(leaves));
-  const shrinking = staying.filter((group) => group.members.some(leaves));
+  const shrinking = staying.filter((group) => withReaders(group).some(leaves));
   for (const group of shrinking) requireMajority(group, leaves);
   requireWitnessHosts(staying, members.filter(leaves));
+  requireHomes(cluster, staying);
   const anchor = staying[0]?.leader?.address;
   if (anchor === undefined) throw new AdminError('no member would be left: name fewer');
   for (const group of cluster.groups)
@@ -72,7 +74,9 @@ async function shrink(
 ): Promise<void> {
   const group = (await resurvey(nodes, own)).groups.find(({ id }) => id === own.groups[0]?.id);
   if (group === undefined) throw new AdminError('the groups have changed: repeat the command');
-  const leaving = group.members.filter(leaves).sort((a, b) => Number(votes(a)) - Number(votes(b)));
+  const leaving = withReaders(group)
+    .filter(leaves)
+    .sort((a, b) => Number(votes(a)) - Number(votes(b)));
   const successor = group.members.find((member) => !leaves(member) && votes(member))?.server;
   const leaderLeaves = leaving.some(({ server }) => server === group.leader);
   if (!isDryRun && leaderLeaves && typeof successor === 'object')

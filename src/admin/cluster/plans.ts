@@ -1,13 +1,18 @@
-import { countSlots, normalized, type SlotRange, without } from '../../slots/ranges.ts';
+import type { Rule } from '../../slots/placement.ts';
+import { countSlots, normalized, rangeAt, type SlotRange, without } from '../../slots/ranges.ts';
 
 export interface Place {
   readonly host: string;
   /** Empty: not set. */
   readonly zone: string;
+  /** Its `raft.leader-zone`. */
+  readonly leaderZone?: string;
 }
 
 export interface Holding {
   readonly id: string;
+  /** The zone that the group prefers for its leader. */
+  readonly zone?: string;
   readonly slots: readonly SlotRange[];
 }
 
@@ -20,11 +25,25 @@ export interface PlannedMove {
 /** Two members on one host are worse than any number in one zone. */
 export const SAME_HOST = 1000;
 
+/** Servers that prefer different zones are meant for different groups, whatever their hosts. */
+const OTHER_PREFERENCE: number = 100 * SAME_HOST;
+const NO_MEMBER_AT_HOME = 100;
+/** This only breaks ties, because a spare server may have no preference yet. */
+const MISSING_PREFERENCE: number = 1 / 128;
+
+/** The zones that members prefer for their leader, and in which none of them is. */
+export function vacantZones(members: readonly Place[]): string[] {
+  const preferred = new Set(members.flatMap(({ leaderZone }) => leaderZone || []));
+  return [...preferred].filter((wanted) => !members.some(({ zone }) => zone === wanted));
+}
+
 function crowding(members: readonly Place[]): number {
-  let cost = 0;
+  let cost = members.length > 1 ? NO_MEMBER_AT_HOME * vacantZones(members).length : 0;
   for (const [i, a] of members.entries()) {
     for (const b of members.slice(0, i)) {
       cost += SAME_HOST * Number(a.host === b.host) + Number(a.zone !== '' && a.zone === b.zone);
+      if (a.leaderZone !== b.leaderZone)
+        cost += a.leaderZone && b.leaderZone ? OTHER_PREFERENCE : MISSING_PREFERENCE;
     }
   }
   return cost;
@@ -87,9 +106,49 @@ export function splitSlots(ranges: readonly SlotRange[], parts: number): SlotRan
   return Array.from({ length: parts }, (_, i) => without(upTo(i + 1), upTo(i)));
 }
 
-/** The fewest moves that give all groups equally many slots; with `leaving`, only those that empty it. */
-export function planMoves(groups: readonly Holding[], leaving?: string): PlannedMove[] {
-  const all = groups.map(({ id, slots }) => ({ id, slots: normalized(slots), spare: 0 }));
+/**
+ * The moves that bring the slots of rules to their zones, each to the group there with the fewest rules.
+ * With `leaving`, only the slots of that group move.
+ */
+export function planHomeMoves(
+  groups: readonly Holding[],
+  rules: readonly Rule[],
+  leaving?: string,
+): PlannedMove[] {
+  const holders = new Map(
+    rules.map(({ slot }) => [slot, groups.find(({ slots }) => rangeAt(slots, slot) !== undefined)]),
+  );
+  const load = (group: Holding): number =>
+    [...holders.values()].filter((one) => one === group).length;
+  return rules.flatMap(({ slot, zone }) => {
+    const from = holders.get(slot);
+    if (zone === undefined || from === undefined || from.id !== (leaving ?? from.id)) return [];
+    const homes = groups.filter((group) => group.zone === zone && group.id !== leaving);
+    const [to] = homes.toSorted((a, b) => load(a) - load(b));
+    if (to === undefined || homes.includes(from)) return [];
+    holders.set(slot, to);
+    return { from: from.id, to: to.id, slots: [{ first: slot, last: slot }] };
+  });
+}
+
+/**
+ * The fewest moves that give all groups equally many slots; with `leaving`, only those that empty it.
+ * The slots of rules with a zone go home first, and stay there.
+ */
+export function planMoves(
+  groups: readonly Holding[],
+  leaving?: string,
+  rules: readonly Rule[] = [],
+): PlannedMove[] {
+  const moves = planHomeMoves(groups, rules, leaving);
+  const homed = normalized(
+    rules.flatMap(({ slot, zone }) => (zone ? { first: slot, last: slot } : [])),
+  );
+  const gone = normalized(moves.flatMap(({ slots }) => slots));
+  const all = groups.map(({ id, slots }) => {
+    const arrived = moves.flatMap((move) => (move.to === id ? move.slots : []));
+    return { id, slots: normalized([...without(normalized(slots), gone), ...arrived]), spare: 0 };
+  });
   const total = all.reduce((sum, { slots }) => sum + countSlots(slots), 0);
   const staying = all
     .filter(({ id }) => id !== leaving)
@@ -98,10 +157,10 @@ export function planMoves(groups: readonly Holding[], leaving?: string): Planned
   for (const [i, group] of staying.entries()) {
     group.spare -= Math.floor(total / staying.length) + Number(i < total % staying.length);
   }
-  const moves: PlannedMove[] = [];
+  for (const group of staying) group.slots = without(group.slots, homed);
   for (const to of staying.toSorted((a, b) => a.spare - b.spare)) {
     for (const from of all.filter(({ id }) => id === (leaving ?? id))) {
-      const count = Math.min(from.spare, -to.spare);
+      const count = Math.min(from.spare, -to.spare, countSlots(from.slots));
       if (count <= 0) continue;
       const kept = firstSlots(from.slots, countSlots(from.slots) - count);
       moves.push({ from: from.id, to: to.id, slots: without(from.slots, kept) });

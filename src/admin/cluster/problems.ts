@@ -4,7 +4,14 @@ import { formatRanges, normalized, type SlotRange, within, without } from '../..
 import { served } from '../../slots/state.ts';
 import { type GroupSurvey, type Health, judgeCluster } from '../../status/cluster-health.ts';
 import { type Problem, problem } from '../../status/problems.ts';
-import { type Cluster, type Group, type Server, serversOf, shortId } from './survey.ts';
+import {
+  type Cluster,
+  type Group,
+  type Server,
+  serversOf,
+  shortId,
+  withReaders,
+} from './survey.ts';
 
 export interface Witness {
   readonly address: string;
@@ -66,9 +73,10 @@ function pairs(ranges: readonly SlotRange[]): GroupSurvey['slots'] {
 }
 
 function surveyOf(group: Group): GroupSurvey {
-  const [first, ...others] = serversOf(group).map(({ status }) => status);
+  const members = withReaders(group);
+  const [first, ...others] = serversOf({ members }).map(({ status }) => status);
   const absences = Object.fromEntries(
-    group.members.flatMap(({ id, server }) => (typeof server === 'string' ? [[id, server]] : [])),
+    members.flatMap(({ id, server }) => (typeof server === 'string' ? [[id, server]] : [])),
   );
   const answer: GroupSurvey['answer'] =
     first === undefined

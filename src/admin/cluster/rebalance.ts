@@ -1,8 +1,10 @@
 import { isError } from '../../resp/reply.ts';
 import { countSlots, formatRanges, without } from '../../slots/ranges.ts';
+import { whyUnfitToLead } from '../../status/leader-zone.ts';
 import { Unreachable } from '../connection.ts';
 import { countText } from '../sizes.ts';
 import { AdminError } from '../tools.ts';
+import { preferredZone } from './homes.ts';
 import { findLeader, onLeader, resurvey, working } from './leaders.ts';
 import { ACT_MS, type Nodes } from './nodes.ts';
 import { firstSlots, type PlannedMove, planLeaders } from './plans.ts';
@@ -67,18 +69,30 @@ export async function runMoves(
   if (total > 0) out(`moved ${countText(total, 'slot')} in ${seconds} s`);
 }
 
-/** Gives hosts equally many leaders. */
+/** While no voter of the preferred zone is fit, the leader stays where it is. */
+function possibleLeaders(group: Group): Server[] {
+  const zone = preferredZone(group);
+  const isFit = (server: Server): boolean =>
+    server === group.leader || whyUnfitToLead({ ...server.status, hasHandedOver: false }) === null;
+  return serversOf(group).filter(
+    (one) => one.isVoting && (zone === '' || (one.zone === zone && isFit(one))),
+  );
+}
+
+/** Gives hosts equally many leaders, each within the zone that its group prefers. */
 export async function spreadLeaders(nodes: Nodes, cluster: Cluster): Promise<void> {
   const hostOf = (address: string): string => address.replace(/:\d+$/, '');
   const groups = cluster.groups.flatMap((group) => {
-    const voters = serversOf(group).filter(({ isVoting }) => isVoting);
+    const voters = possibleLeaders(group);
     const hosts = voters.map(({ address }) => hostOf(address));
-    return group.leader ? [{ group, voters, hosts, leader: hostOf(group.leader.address) }] : [];
+    if (group.leader === null) return [];
+    const first = voters.includes(group.leader) ? group.leader : (voters[0] ?? group.leader);
+    return [{ group, voters, hosts, first, leader: hostOf(first.address) }];
   });
   const planned = planLeaders(groups);
-  for (const [i, { group, voters, leader }] of groups.entries()) {
-    const next = voters.find(({ address }) => hostOf(address) === planned[i]);
-    if (next === undefined || planned[i] === leader) continue;
+  for (const [i, { group, voters, first }] of groups.entries()) {
+    const next = [first, ...voters].find(({ address }) => hostOf(address) === planned[i]);
+    if (next === undefined || next === group.leader) continue;
     await transferLeadership(nodes, group, next);
   }
 }

@@ -79,7 +79,9 @@ async function ready(nodes: Nodes, first: Cluster): Promise<Cluster> {
       .flatMap(serversOf)
       .every(
         ({ status: { notReady, raft } }) =>
-          notReady === null && raft.leaderId !== null && raft.members.every(({ voting }) => voting),
+          notReady === null &&
+          raft.leaderId !== null &&
+          raft.members.every(({ voting, isReader }) => voting || isReader),
       );
     if ((isReady && cluster.groups.every(isLinked)) || nodes.now >= end) return cluster;
     await nodes.pause();

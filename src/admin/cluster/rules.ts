@@ -1,6 +1,6 @@
 /** Placement rules on the command line: their options, their changes, and what the nodes suggest. */
 
-import { SECOND_LEVEL } from '../../base/feature-level.ts';
+import { FOURTH_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import { NO_SLOT, SLOTS } from '../../slots/key-slot.ts';
 import { type Rule, RuleTable, type Scope } from '../../slots/placement.ts';
 import { rangeAt } from '../../slots/ranges.ts';
@@ -11,6 +11,7 @@ import {
   ruleFor,
   scopeText,
 } from '../../slots/rule-changes.ts';
+import { zoneText } from '../../status/leader-zone.ts';
 import type { Options } from '../options.ts';
 import { countText } from '../sizes.ts';
 import { AdminError, UsageError } from '../tools.ts';
@@ -21,7 +22,7 @@ import { type Cluster, serversOf, shortId } from './survey.ts';
 
 const MAX_SHOWN_SUGGESTIONS = 8;
 
-/** From `--prefix`, `--db` and `--slot`, each after `stem`. */
+/** From `--prefix`, `--db`, `--slot` and `--zone`, each after `stem`. */
 export function readRuleChange(
   { values, lists }: Options,
   action: RuleChange['action'],
@@ -40,11 +41,14 @@ export function readRuleChange(
   const slot = text === undefined ? undefined : number('slot', text);
   if (slot !== undefined && slot >= SLOTS)
     throw new UsageError(`--${stem}slot takes a number below ${SLOTS}, not '${text}'`);
-  return { action, scopes, slot };
+  const zone = values.get(`${stem}zone`);
+  if (zone !== undefined && scopes.length === 0)
+    throw new UsageError(`--${stem}zone needs --${stem}prefix PREFIX or --${stem}db N`);
+  return { action, scopes, slot, zone: zone && Buffer.from(zone).latin1Slice() };
 }
 
 /** The newest that any node has. */
-function rulesOf({ groups }: Cluster): readonly Rule[] {
+export function rulesOf({ groups }: Cluster): readonly Rule[] {
   const all = groups.flatMap(serversOf).flatMap(({ placement }) => placement ?? []);
   return all.sort((a, b) => b.version - a.version)[0]?.rules ?? [];
 }
@@ -58,9 +62,13 @@ export function ruleReports(cluster: Cluster): RuleReport[] {
   }));
 }
 
+function homeText({ zone }: Rule): string {
+  return zone === undefined ? '' : `, homed in zone ${zoneText(zone)}`;
+}
+
 export function ruleText(rule: RuleReport): string {
   const where = rule.group === null ? '' : ` of group ${shortId(rule.group)}`;
-  return `rule: ${scopeText(rule)} is kept in slot ${rule.slot}${where}${rule.isAutomatic ? ' (automatic)' : ''}`;
+  return `rule: ${scopeText(rule)} is kept in slot ${rule.slot}${where}${homeText(rule)}${rule.isAutomatic ? ' (automatic)' : ''}`;
 }
 
 /** Groups with slots differ for a moment during a change, or because one has gone back in time. */
@@ -80,13 +88,15 @@ export function ruleWarnings({ groups }: Cluster): string[] {
 
 /** The rules after a change. Throws if no cluster in this state accepts it, whatever its keys. */
 export function plannedRules(cluster: Cluster, change: RuleChange): readonly Rule[] {
+  const level = change.zone === undefined ? SECOND_LEVEL + 1 : FOURTH_LEVEL;
   const old = cluster.groups.find(
-    ({ leader }) => leader !== null && leader.status.raft.featureLevel <= SECOND_LEVEL,
+    ({ leader }) => leader !== null && leader.status.raft.featureLevel < level,
   );
   const rules =
     old === undefined || change.scopes.length === 0
       ? changedRules(rulesOf(cluster), change)
-      : `group ${shortId(old.id)} needs feature level 3. Upgrade all nodes, and check raft.max-feature-level`;
+      : `group ${shortId(old.id)} needs feature level ${level}. Upgrade all nodes, and check ` +
+        'raft.max-feature-level';
   if (typeof rules === 'string')
     throw new AdminError(`cannot change the placement rules: ${rules}`);
   return rules;
@@ -106,7 +116,7 @@ export async function changeRules(
   change: RuleChange,
   isDryRun: boolean,
 ): Promise<void> {
-  const { action, scopes, slot } = change;
+  const { action, scopes, slot, zone } = change;
   const rules = action === 'add' ? plannedRules(cluster, change) : rulesOf(cluster);
   const [group] = cluster.groups
     .filter(({ slots }) => slots.length > 0)
@@ -116,6 +126,7 @@ export async function changeRules(
     'db' in one ? ['DB', `${one.db}`] : ['PREFIX', one.prefix],
   );
   if (slot !== undefined) words.push('SLOT', `${slot}`);
+  if (zone !== undefined) words.push('ZONE', zone);
   if (!isDryRun)
     await onLeader(nodes, group, ['RAFT.SLOTS', 'RULE', action.toUpperCase(), ...words]);
   const { out } = nodes.tools;
@@ -123,7 +134,8 @@ export async function changeRules(
     const [rule, what] = [ruleFor(rules, scope), scopeText(scope)];
     if (rule === undefined) out(`${what} has no rule`);
     else if (action === 'drop') out(`${isDryRun ? 'would drop' : 'dropped'} the rule for ${what}`);
-    else out(`${isDryRun ? 'would keep' : 'keeping'} ${what} in slot ${rule.slot}`);
+    else
+      out(`${isDryRun ? 'would keep' : 'keeping'} ${what} in slot ${rule.slot}${homeText(rule)}`);
   }
 }
 

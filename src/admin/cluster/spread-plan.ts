@@ -1,4 +1,4 @@
-import { type Place, SAME_HOST } from './plans.ts';
+import { type Place, SAME_HOST, vacantZones } from './plans.ts';
 
 /** A server leaves the group with one number, and joins that with another. Null: no group. */
 export interface Transfer<S> {
@@ -13,7 +13,7 @@ export interface Layout<S> {
 }
 
 /** By how many members the hosts and zones exceed what the group can lose. A pair counts on its witness. */
-function excess(members: readonly Place[], kinds: readonly (keyof Place)[]): number {
+function excess(members: readonly Place[], kinds: readonly ('host' | 'zone')[]): number {
   const tolerated = Math.max(1, Math.floor((members.length - 1) / 2));
   let cost = 0;
   for (const kind of kinds) {
@@ -35,6 +35,13 @@ function membersAfter<S>(
     ...members.filter((member) => !change.some(({ server }) => server === member)),
     ...change.filter(({ to }) => to !== null && to === group).map(({ server }) => server),
   ];
+}
+
+/** Whether a group would lose its last member in the preferred zone, or get one that prefers another. */
+function spoilsPreference(before: readonly Place[], after: readonly Place[]): boolean {
+  const isForeign = ({ leaderZone }: Place): boolean =>
+    !before.some((member) => member.leaderZone === leaderZone);
+  return after.some(isForeign) || vacantZones(after).length > vacantZones(before).length;
 }
 
 /** The ways to take a server out of its group; first those in which the group never has a member less. */
@@ -85,6 +92,12 @@ export function planSpread<S extends Place>(
     (kind) => (kind === 'host' || hasZones) && new Set(all.map((one) => one[kind])).size > 1,
   );
   const gainOf = (change: readonly Transfer<S>[]): number => {
+    if (
+      layout.groups.some((members, i) =>
+        spoilsPreference(members, membersAfter(members, i, change)),
+      )
+    )
+      return -1;
     const gains = layout.groups.map((members, i) =>
       change.some(({ from, to }) => from === i || to === i)
         ? excess(members, kinds) - excess(membersAfter(members, i, change), kinds)

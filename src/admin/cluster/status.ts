@@ -14,6 +14,7 @@ import {
   runningMoves,
   serversOf,
   shortId,
+  withReaders,
 } from './survey.ts';
 
 /** More ranges are only counted. */
@@ -23,6 +24,7 @@ interface GroupReport {
   readonly id: string;
   readonly slots: number;
   readonly ranges: string;
+  readonly leaderZone: string;
   /** Null: there is no leader to ask. */
   readonly keys: number | null;
   readonly databases: readonly DatabaseStatus[];
@@ -72,12 +74,13 @@ function groupReport(group: Group, view: GroupView | null): GroupReport {
     id: group.id,
     slots: countSlots(group.slots),
     ranges: formatRanges(group.slots),
+    leaderZone: view?.leaderZone ?? '',
     keys: group.leader?.keys ?? null,
     databases: group.leader?.status.databases ?? [],
     failuresTolerated: view?.failuresTolerated ?? null,
     source: view?.source ?? null,
     replicas: view?.replicas ?? [],
-    members: group.members.map((member) => memberReport(view, member)),
+    members: withReaders(group).map((member) => memberReport(view, member)),
     witnesses: witnessesOf(group),
     crossGroup: crossGroupReport(group),
     moves: runningMoves(group).map(({ target, slots, movedSlots }) => ({
@@ -122,10 +125,18 @@ function memberText({ id, zone, lag, details, notReady }: MemberReport): string 
   return [`node ${id}`, ...(zone === '' ? [] : [`zone ${zone}`]), ...(facts ?? [])].join(', ');
 }
 
-function groupText({ id, slots, ranges, keys, failuresTolerated: spare }: GroupReport): string {
+function groupText({
+  id,
+  slots,
+  ranges,
+  keys,
+  leaderZone,
+  failuresTolerated: spare,
+}: GroupReport): string {
   const facts = [
     slots === 0 ? 'no slots' : `${countText(slots, 'slot')} (${rangesText(ranges)})`,
     keys !== null && countText(keys, 'key'),
+    leaderZone !== '' && `prefers zone ${leaderZone}`,
     spare !== null && `${countText(spare, 'more node')} may fail`,
   ];
   return `group ${id}: ${facts.filter(Boolean).join(', ')}`;

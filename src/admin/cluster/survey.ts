@@ -4,7 +4,16 @@ import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import type { Placement, Suggestion } from '../../slots/placement.ts';
 import { normalized, type SlotRange } from '../../slots/ranges.ts';
-import { type HeldRange, heldBy, newest, nodeName, type SlotState } from '../../slots/state.ts';
+import {
+  type GroupRecord,
+  type HeldRange,
+  heldBy,
+  newest,
+  nodeIdIn,
+  nodeName,
+  type SlotState,
+} from '../../slots/state.ts';
+import { leaderZoneOf } from '../../status/leader-zone.ts';
 import { STALLED_REPAIR } from '../../status/node-problems.ts';
 import type { NodeStatus } from '../../status/types.ts';
 import { LoginRejected, Starting, Unreachable } from '../connection.ts';
@@ -48,6 +57,7 @@ export interface Server extends SlotFacts {
   readonly address: string;
   readonly host: string;
   readonly zone: string;
+  readonly leaderZone: string;
   /** Null: it is empty. */
   readonly group: string | null;
   readonly keys: number;
@@ -65,6 +75,8 @@ export interface Group {
   readonly id: string;
   /** None: its addresses are not known, as after a restore. */
   readonly members: readonly Member[];
+  /** They are not among `members`, so no plan counts on them. */
+  readonly readers?: readonly Member[];
   readonly leader: Server | null;
   readonly slots: readonly SlotRange[];
 }
@@ -81,6 +93,10 @@ export interface Cluster {
 
 export function serversOf({ members }: Pick<Group, 'members'>): Server[] {
   return members.flatMap(({ server }) => (typeof server === 'string' ? [] : [server]));
+}
+
+export function withReaders({ members, readers = [] }: Group): Member[] {
+  return [...members, ...readers];
 }
 
 /** Enough of a group's id to tell it from others. */
@@ -131,6 +147,7 @@ export async function askServer(nodes: Nodes, address: string): Promise<Server> 
     address,
     host: parseAddress(address)?.host ?? '',
     zone: server.zone,
+    leaderZone: leaderZoneOf(facts.status),
     group: raft.state === 'up' ? (facts.state?.self ?? raft.clusterId) : null,
     keys: databases.reduce((sum, { keys }) => sum + keys, 0),
     isVoting: raft.members.some(({ id, voting }) => id === raft.nodeId && voting),
@@ -173,6 +190,19 @@ function leaderAmong(members: readonly Member[]): Server | null {
   const term = ({ status }: Server): number => status.raft.term;
   const leaders = serversOf({ members }).filter(({ isLeader }) => isLeader);
   return leaders.toSorted((a, b) => term(b) - term(a))[0] ?? null;
+}
+
+/** A member's role never changes, so anybody's word will do. */
+function isReader(
+  { id }: Member,
+  members: readonly Member[],
+  record: GroupRecord | undefined,
+): boolean {
+  const known = serversOf({ members }).flatMap(({ status }) => status.raft.members);
+  return (
+    known.some((one) => one.isReader && one.id === id) ||
+    record?.nodes.some((one) => one.isReader && nodeIdIn(one.name) === id) === true
+  );
 }
 
 /** Asks every member of a group. The leader's list of them is newer than that of another group. */
@@ -227,7 +257,10 @@ export async function survey(nodes: Nodes, seed: string): Promise<Cluster> {
   const ranges = states.length === 0 ? [whole] : mergedRanges(states);
   const groups = asked.map(({ id, members }) => {
     const slots = normalized(heldBy({ ranges, groups: [] }, id));
-    return { id, members, leader: leaderAmong(members), slots };
+    const record = records.find((one) => one.id === id);
+    const readers = members.filter((member) => isReader(member, members, record));
+    const others = members.filter((member) => !readers.includes(member));
+    return { id, members: others, readers, leader: leaderAmong(members), slots };
   });
   const start = ({ slots }: Group): number => slots[0]?.first ?? SLOTS;
   const guests = having('guest').filter((id) => !ids.has(id));

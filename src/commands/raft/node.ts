@@ -18,7 +18,8 @@ export const raftNode: LocalCommand = raftCommand({
   name: 'raft.node',
   summary: 'Adds a node to the cluster or removes one.',
   syntax:
-    '<ADD id host:port [SECRET [REPLACE id] [WITNESS | HOSTED]] | REMOVE id [FORCE] | PROBE id [CONFIRM] | ' +
+    '<ADD id host:port [SECRET [REPLACE id] [WITNESS | HOSTED | READER]] | REMOVE id [FORCE] | ' +
+    'PROBE id [CONFIRM] | ' +
     'HOST cluster-id host:port [host:port ...] | UNHOST cluster-id | FIND host:port [host:port ...] | ' +
     'GREET json>',
   run(context, args) {
@@ -48,7 +49,8 @@ export const raftNode: LocalCommand = raftCommand({
  */
 function add(context: LocalContext, args: Args): Reply | Deferred {
   const witness = args.count > 5 ? readWitness(args, args.count - 1) : undefined;
-  const count = witness === undefined ? args.count : args.count - 1;
+  const isReader = args.count > 5 && args.is(args.count - 1, 'READER');
+  const count = witness === undefined && !isReader ? args.count : args.count - 1;
   const isReplacement = count === 7 && args.is(5, 'REPLACE');
   const wantsSecret = (count === 5 || isReplacement) && args.is(4, 'SECRET');
   if (args.count !== 4 && !wantsSecret) return WRONG_ARITY;
@@ -61,7 +63,10 @@ function add(context: LocalContext, args: Args): Reply | Deferred {
   }
   const { isNode } = context.session;
   const newcomer = { id, address, wantsSecret, isNode, ...(isReplacement && { replaces }) };
-  context.node.admin.addNode({ ...newcomer, ...(witness && { witness }) }, context.defer());
+  context.node.admin.addNode(
+    { ...newcomer, ...(witness && { witness }), ...(isReader && { isReader }) },
+    context.defer(),
+  );
   return DEFERRED;
 }
 

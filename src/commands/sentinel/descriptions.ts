@@ -36,7 +36,7 @@ export function describeMaster(
   { master, isDown, replicas, others }: Watched,
   { patienceMs, epoch }: { readonly patienceMs: number; readonly epoch: number },
 ): MapReply {
-  const voters = replicas.length + 1;
+  const voters = replicas.filter(({ isReader }) => !isReader).length + 1;
   return describe(name, master, isDown ? 's_down,o_down,master' : 'master', [
     ['down-after-milliseconds', String(patienceMs)],
     ['info-refresh', '0'],
@@ -59,7 +59,7 @@ export function describeReplica(replica: ClusterNode, { master, isDown }: Watche
     ['master-link-status', isDown ? 'err' : 'ok'],
     ['master-host', master.host],
     ['master-port', String(master.port)],
-    ['slave-priority', '100'],
+    ['slave-priority', replica.isReader ? '0' : '100'],
     ['slave-repl-offset', '0'],
     ['replica-announced', '1'],
   ]);

@@ -166,7 +166,7 @@ function onceLed(sentinel: LocalSentinel, answer: Run): Run {
 }
 
 function quorumReply({ master, isDown, replicas }: Watched): Reply {
-  const all = [master, ...replicas];
+  const all = [master, ...replicas].filter(({ isReader }) => !isReader);
   const alive = all.filter(isAlive).length;
   if (!isDown && alive * 2 > all.length) {
     return new SimpleString(

@@ -13,7 +13,7 @@ export const raftSlots: LocalCommand = {
       '<STATE | LINK host:port | CLAIM slots [slots ...] | MOVE group slots [slots ...] | ' +
       'CANCEL slots [slots ...] | PAUSE milliseconds | LEAVE node-id | FORGET group | UNSHARD | ' +
       'SEIZE group ACCEPT-DATA-LOSS [ALSO-LOST group [group ...]] | ' +
-      'RULE <LIST | ADD | DROP> [PREFIX prefix] [DB index] [SLOT slot] | ' +
+      'RULE <LIST | ADD | DROP> [PREFIX prefix] [DB index] [SLOT slot] [ZONE zone] | ' +
       'KEEP slots [slots ...] ACCEPT-DATA-LOSS>',
     run: (context, args) =>
       context.node.groups.request(context.session, args, () => context.defer()),

@@ -1,3 +1,4 @@
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import {
   asLogIndex,
   type LogIndex,
@@ -16,6 +17,7 @@ import {
 } from '../links/frame.ts';
 import type { Peers } from '../links/peers.ts';
 import type { ReplicaSettings } from '../replica-setup.ts';
+import { Freshness, type Instant } from './freshness.ts';
 import type { Lease } from './lease.ts';
 
 /** Requests that a leader keeps while it has no quorum, and answers that a lagging follower keeps. */
@@ -24,6 +26,8 @@ const MAX_READ_INDEXES = 4096;
 const RETRY_FRACTION = 0.25;
 /** A follower lags if it still lacks an entry this many ms after the read index that names it. */
 const MAX_ENTRY_DELAY = 10;
+/** Added to the incarnation, which has 32 bits, in the probes of {@link Freshness} and their answers. */
+const PROBE: number = 2 ** 32;
 
 interface ReadIndexesSetup {
   readonly raft: Raft;
@@ -56,6 +60,7 @@ interface Request {
  * acknowledged before it asked.
  */
 export class ReadIndexes {
+  readonly freshness: Freshness = new Freshness();
   readonly #setup: ReadIndexesSetup;
   /** On the leader, until their barriers are confirmed. */
   readonly #requests: Queue<Request> = new Queue();
@@ -111,7 +116,7 @@ export class ReadIndexes {
     if (incarnation === undefined || sequence === undefined) return false;
     const { raft, lease, settings } = this.#setup;
     if (raft.role !== 'leader' || this.#requests.length >= MAX_READ_INDEXES) return true;
-    const how = settings.raftQuorumReads;
+    const how = incarnation >= PROBE ? 'yes' : settings.raftQuorumReads;
     const isConfirmed =
       how === 'no' ||
       (term === raft.term && raft.isConfirmedBy(from, raft.term)) ||
@@ -129,12 +134,25 @@ export class ReadIndexes {
   answered(header: Buffer): boolean {
     const [incarnation, sequence, index] = readNumbers(header);
     if (sequence === undefined || index === undefined) return false;
+    if (incarnation === this.#setup.incarnation + PROBE)
+      this.freshness.answered(sequence, asLogIndex(index));
     if (incarnation !== this.#setup.incarnation || sequence <= this.#answered) return true;
     this.#answered = sequence;
     if (this.#answers.length >= MAX_READ_INDEXES) this.#answers.shift();
     const dueAt = this.#setup.raft.now + MAX_ENTRY_DELAY;
     this.#answers.push({ sequence, index: asLogIndex(index), dueAt });
     return true;
+  }
+
+  /** Sends a probe if one is due. An older leader might answer it without asking a majority. */
+  probe(now: Instant, bound: number): void {
+    const { raft, peers, incarnation } = this.#setup;
+    const link = peers.link(raft.leader);
+    if (link?.connected !== true || link.level < FOURTH_LEVEL) return;
+    const sequence = this.freshness.probe(now, bound);
+    if (sequence === null) return;
+    link.send([numbersFrame(FRAME_READ_INDEX_REQUEST, [incarnation + PROBE, sequence, raft.term])]);
+    link.flush();
   }
 
   /** Called in each turn, before its messages leave. */

@@ -1,5 +1,5 @@
 import type { NodeId } from '../../base/ids.ts';
-import { isVoter } from '../../raft/configuration.ts';
+import { hasJoined, isVoter } from '../../raft/configuration.ts';
 import type { Progress } from '../../raft/progress.ts';
 import type { Raft } from '../../raft/raft.ts';
 import type { LogStore } from '../log-store.ts';
@@ -134,7 +134,7 @@ export class Laggards {
       this.#endPause(id, lag);
       if (isUp) this.#enforce(progress, lag);
       if (rate !== null) this.#weighBacklog(progress, lag, rate);
-      if (!lag.isSlow || (lag.failures === 0 && !isVoter(raft.configuration, id))) continue;
+      if (!lag.isSlow || (lag.failures === 0 && !hasJoined(raft.configuration, id))) continue;
       slow.push(id);
       if (this.slow.includes(id)) continue;
       warn(
@@ -209,7 +209,7 @@ export class Laggards {
     const { raft, waiting, log } = this.#setup;
     const took = raft.now - failed.at;
     const isSaturated = waiting.milliseconds - failed.waited > SATURATED_SHARE * took;
-    if (!isSaturated || isVoter(raft.configuration, id)) return null;
+    if (!isSaturated || hasJoined(raft.configuration, id)) return null;
     const rate = THROTTLED_SHARE * this.#rateSince(failed);
     const duration = MAX_THROTTLE_FACTOR * took;
     log(

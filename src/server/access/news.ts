@@ -28,9 +28,8 @@ export function whenAllKnow(
   const timeout = world.timers.after(PATIENCE, finish);
   const look = (): void => {
     if (isOver) return;
-    const others = raft
-      .dataProgress()
-      .filter(({ id }) => !replica.space.isLeftBehind(id))
+    const others = [...raft.progress()]
+      .filter(({ id }) => !raft.isWitness(id) && !replica.space.isLeftBehind(id))
       .filter(
         ({ connected, state, lastContact }) =>
           connected && state === 'replicate' && lastContact > began - PATIENCE,

@@ -1,7 +1,7 @@
 import type { Copies, CopiesWanted } from '../../commands/local.ts';
 import type { Config } from '../../config/config.ts';
 import { isUnsyncedByDefault } from '../../config/owned.ts';
-import { voterIds } from '../../raft/configuration.ts';
+import { isReader, voterIds } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
@@ -164,9 +164,11 @@ export class CopyWaits {
   }
 }
 
-/** Up to which entry the log is on the disk of each node, the leader first. */
+/** Up to which entry the log is on the disk of each node but the readers, the leader first. */
 export function storedBy({ raft, settings }: Replica, config: Config): readonly number[] {
-  const others = [...raft.progress()].map(({ match }) => match);
+  const others = [...raft.progress()]
+    .filter(({ id }) => !isReader(raft.configuration, id))
+    .map(({ match }) => match);
   // Without fsync, nobody knows what is on the leader's disk. Temporary data outlasts no power cut anyway.
   return [settings.raftLogFsync || isUnsyncedByDefault(config) ? raft.durable : 0, ...others];
 }

@@ -24,6 +24,7 @@ import type { OwnCommands } from '../node/own-commands.ts';
 import { redirect } from '../node/redirect.ts';
 import type { AdvancingTime } from '../node/shared.ts';
 import { decodeCommand } from '../observe/carried.ts';
+import type { StalenessBound } from '../policy/staleness.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
 import { ScriptAdmission } from '../scripts/admission.ts';
@@ -54,6 +55,7 @@ import { Writes, type WritesHost } from './writes.ts';
 
 export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
   readonly catchUp: CatchUp;
+  readonly staleness: StalenessBound;
   readonly time: AdvancingTime;
   readonly pubsub: Exchange;
   readonly events: ServerEvents;

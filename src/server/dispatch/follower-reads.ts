@@ -1,9 +1,11 @@
 import { assert } from '../../base/assert.ts';
+import { maxIndex } from '../../base/ids.ts';
 import { checksRights } from '../../commands/command.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
 import { isError } from '../../resp/reply.ts';
 import type { Observer } from '../observe/observer.ts';
+import { isLockedSince, type StalenessBound } from '../policy/staleness.ts';
 import { isForLeader } from '../scripts/on-follower.ts';
 import type { Session } from '../session/session.ts';
 import type { Reads } from './reads.ts';
@@ -13,6 +15,7 @@ import type { TaskMaker } from './task-maker.ts';
 interface FollowerReadsHost {
   readonly statistics: { readonly observer: Observer };
   readonly reads: Reads;
+  readonly staleness: StalenessBound;
   readonly access: { rights(session: Session): object | null };
 }
 
@@ -43,17 +46,24 @@ export class FollowerReads {
     reads.wait(session);
   }
 
-  /** READONLY. False: it is a script that needs the leader after all. */
+  /** READONLY. False: the command needs the leader after all. */
   readStale(replica: Replica, session: Session, task: Task): boolean {
     const { command, args } = task;
-    const { reads, access, statistics } = this.#host;
+    const { reads, access, statistics, staleness } = this.#host;
     assert(command.kind !== 'local', 'a stale read is a dataset command');
     const request = this.#tasks.parse(command, args);
     const isRestricted = checksRights(command) && access.rights(session) !== null;
     const { slots } = replica.keyspace;
+    const proven = staleness.provenIndex(replica);
     if (isError(request)) session.reply(request);
     else if (task.slot >= 0 && slots?.serves(task.slot) === false) return false;
     else if (this.#tasks.needsEntry(command, task.slot)) return false;
+    else if (proven === null) {
+      // A script that may write is not refused for this node's lag.
+      if (command.kind === 'write') return false;
+      statistics.observer.refuse(command, false);
+      session.reply(staleness.refusal);
+    } else if (isLockedSince(replica, task.slot, proven)) return false;
     else if (session.pending === 0 && replica.applied >= session.lastWrite) {
       statistics.observer.enterNow(session, command, args);
       const reply = reads.runStale(command, request, session, isRestricted);
@@ -65,6 +75,7 @@ export class FollowerReads {
       pending.request = request;
       pending.isRestricted = isRestricted;
       reads.prepareStale(pending, command, args);
+      pending.index = maxIndex(pending.index, proven);
       session.replies.enqueue(pending);
       session.replies.addRead(pending);
       reads.wait(session);

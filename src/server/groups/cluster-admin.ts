@@ -3,7 +3,7 @@ import { NO_NODE } from '../../base/ids.ts';
 import { isTransient } from '../../client/errors.ts';
 import type { HostPort } from '../../commands/local.ts';
 import type { ClusterAdmin, Migration, SlotAction } from '../../commands/slots/local-groups.ts';
-import { dataMembers, type Member, witnessesOf } from '../../raft/configuration.ts';
+import { electableMembers, hasJoined, type Member, witnessesOf } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
@@ -203,7 +203,11 @@ export class GroupAdmin implements ClusterAdmin {
     const isListed = (): boolean => {
       const { replica } = node;
       const slots = replica?.keyspace.slots ?? null;
-      if (replica === null || slots === null || replica.member(replica.self)?.voting !== true)
+      if (
+        replica === null ||
+        slots === null ||
+        !hasJoined(replica.raft.configuration, replica.self)
+      )
         return false;
       if (awaitsWitness(replica, slots.state)) return false;
       const name = nodeName(slots.state.self, replica.self);
@@ -418,7 +422,7 @@ export function awaitsWitness(
   { self, groups }: SlotState,
 ): boolean {
   const hasHost = groups.some(({ id, status }) => id !== self && status === 'active');
-  const isPair = dataMembers(configuration).length === 2;
+  const isPair = electableMembers(configuration).length === 2;
   return isPair && hasHost && !witnessesOf(configuration).some(({ voting }) => voting);
 }
 

@@ -19,10 +19,16 @@ export function ownNodes(
     .map((member) => replica.member(member.id) ?? member)
     .sort((a, b) => Number(b.id === self) - Number(a.id === self) || a.id - b.id);
   return members.map((member): GroupNode => {
-    const { id, host, port } = member;
+    const { id, host, port, isReader } = member;
     const name = nodeName(group, id);
     const tlsPort = roster.portOf(member, true);
-    const node = { name, host, port, ...(tlsPort !== port && { tlsPort }) };
+    const node = {
+      name,
+      host,
+      port,
+      ...(tlsPort !== port && { tlsPort }),
+      ...(isReader && { isReader }),
+    };
     const isDown = peers.link(id)?.connected !== true || silent.some((one) => one.id === id);
     if (id === self || !isDown) return node;
     const wasLeader = before?.nodes.some(

@@ -8,6 +8,7 @@ import {
   slotEntryArgs,
   slotIsBusy,
 } from '../../commands/slots/slot-entry.ts';
+import { hasJoined } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { forBookkeeping } from '../../replica/space/verdict.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
@@ -121,8 +122,9 @@ export class SlotStore {
     const { replica } = this.#host.node;
     if (this.isAwaited || this.#guest?.intent === 'join') return true;
     if (replica === null || this.view === null || replica.isLeader) return false;
-    const isVoter = replica.member(replica.self)?.voting === true;
-    return !isVoter || replica.applied < replica.raft.last;
+    return (
+      !hasJoined(replica.raft.configuration, replica.self) || replica.applied < replica.raft.last
+    );
   }
 
   /** An orchestrator makes the map, and the groups do not talk to each other. */

@@ -9,7 +9,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, NO_REPLY, OK, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
 import type { Reads } from '../dispatch/reads.ts';
-import { ALREADY_MEMBER, JOINING, LOADING, NO_CLUSTER } from '../errors.ts';
+import { ALREADY_MEMBER, JOINING, LOADING, NO_CLUSTER, READER_CANNOT_LEAD } from '../errors.ts';
 import { Bootstrap, type BootstrapHost } from '../node/bootstrap/bootstrap.ts';
 import { Members } from '../node/members.ts';
 import type { PeerDoor } from '../node/peer-door.ts';
@@ -176,6 +176,7 @@ export class Admin implements RaftAdmin {
   timeoutNow(): Reply {
     const { replica } = this.#server.node;
     if (replica === null) return this.stateError() ?? NO_CLUSTER;
+    if (this.#server.settings.raftReader) return READER_CANNOT_LEAD;
     replica.candidacy.begin();
     return OK;
   }

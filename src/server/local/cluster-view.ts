@@ -25,6 +25,7 @@ function clusterNodes(replica: Replica, isSecure: boolean): ClusterNode[] {
       port: replica.roster.portOf(member, isSecure),
       ...(tls !== member.port && { ports: { plain: member.port, tls } }),
       sentinelPort: replica.roster.sentinelPortOf(member.id),
+      ...(recorded.isReader && { isReader: true }),
       myself,
       leader: member.id === leader,
       connected: myself || link?.connected === true,

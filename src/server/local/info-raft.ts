@@ -33,13 +33,13 @@ export function raftGeneral(source: InfoSource): Fields {
     ['raft_num_nodes', raft.members.length],
     ['raft_num_voting_nodes', voters.length],
   ];
-  for (const [i, { id, host, port, voting, isWitness, link }] of raft.members.entries()) {
+  for (const [i, { id, host, port, voting, isWitness, isReader, link }] of raft.members.entries()) {
     if (link === null) continue;
     rows.push([
       `raft_node${i}`,
       `id=${id},state=${link.state},voting=${voting ? 'yes' : 'no'},addr=${host},port=${port},` +
         `last_conn_secs=${link.connectedSecondsAgo ?? NONE},conn_errors=${link.errors},` +
-        `conn_oks=${link.connects}${isWitness ? ',witness=yes' : ''}`,
+        `conn_oks=${link.connects}${isWitness ? ',witness=yes' : ''}${isReader ? ',reader=yes' : ''}`,
     ]);
   }
   return rows;

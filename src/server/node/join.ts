@@ -4,7 +4,7 @@ import { Connection, type ConnectionSetup, request } from '../../client/connecti
 import { ConnectionError, isTransient, redirectTarget } from '../../client/errors.ts';
 import type { HostPort, Newcomer } from '../../commands/local.ts';
 import { type ErrorReply, isError, type Reply, SimpleString } from '../../resp/reply.ts';
-import { JOINING } from '../errors.ts';
+import { JOINING, READER_NEEDS_LEVEL } from '../errors.ts';
 import type { Identity } from './member-files.ts';
 
 /** What a cluster tells a new node. */
@@ -25,6 +25,7 @@ export interface JoinSetup {
   /** The member whose place it takes; 0: none, or the one at its address. */
   readonly replaces: number;
   readonly witness?: Newcomer['witness'];
+  readonly isReader?: boolean;
   /** Milliseconds to wait for a cluster that cannot take a node in yet. */
   readonly patienceMs: number;
   /** Milliseconds to wait for a node that runs, but has no cluster yet. */
@@ -115,7 +116,7 @@ export class Join {
         this.#joined(address, welcome);
       } else if (!isError(reply)) done('unexpected reply');
       else if (isTransient(reply)) connection.send(WHICH_CLUSTER, (info) => refused(reply, info));
-      else refused(reply);
+      else refused(this.#explained(reply));
     };
     const expected = this.#setup.clusterId ?? this.#reached;
     const identified = (info: Reply): void => {
@@ -129,6 +130,13 @@ export class Join {
     else connection.send(WHICH_CLUSTER, identified);
   }
 
+  /** An older release does not know the word READER. */
+  #explained(error: ErrorReply): ErrorReply {
+    const isTooOld =
+      this.#setup.isReader === true && error.text.includes('wrong number of arguments');
+    return isTooOld ? READER_NEEDS_LEVEL : error;
+  }
+
   #mismatch(found: string | undefined, expected: string | undefined): string {
     this.#isForeign ||= found !== undefined;
     return `these nodes belong to cluster ${found ?? 'none'}, not ${expected}`;
@@ -139,6 +147,7 @@ export class Join {
     const add = ['RAFT.NODE', 'ADD', String(id), `${self.host}:${self.port}`, 'SECRET'];
     if (replaces !== 0) add.push('REPLACE', String(replaces));
     if (witness !== undefined) add.push(witness === 'hosted' ? 'HOSTED' : 'WITNESS');
+    if (this.#setup.isReader === true) add.push('READER');
     return add;
   }
 

@@ -1,4 +1,4 @@
-import { FIRST_LEVEL, requireSupported } from '../../base/feature-level.ts';
+import { FIRST_LEVEL, FOURTH_LEVEL, requireSupported } from '../../base/feature-level.ts';
 import { asNodeId, type NodeId } from '../../base/ids.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { HostPort, Newcomer } from '../../commands/local.ts';
@@ -8,7 +8,7 @@ import { newSecret } from '../../replica/links/handshake.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, OK, type Reply, SimpleString } from '../../resp/reply.ts';
 import { isInUse } from '../../slots/directory.ts';
-import { ALREADY_MEMBER, NO_CLUSTER } from '../errors.ts';
+import { ALREADY_MEMBER, NO_CLUSTER, READER_NEEDS_LEVEL } from '../errors.ts';
 import { importerAmong, redisDataMark } from './bootstrap/redis-data.ts';
 import { Join, type Welcome } from './join.ts';
 import { peerSetup } from './peer-setup.ts';
@@ -27,6 +27,9 @@ const WAS_REMOVED = new ErrorReply(
 );
 const WITNESS_FOUNDS_NOTHING = new ErrorReply(
   'ERR a witness cannot create a cluster: create it on another node, then RAFT.CLUSTER JOIN here',
+);
+const READER_FOUNDS_NOTHING = new ErrorReply(
+  'ERR a reader cannot create a cluster: create it on another node, then RAFT.CLUSTER JOIN here',
 );
 const WITNESS_NEEDS_LEVEL = new ErrorReply(
   'ERR a witness needs feature level 2, and the cluster is at level 1. Upgrade all nodes, and check ' +
@@ -81,8 +84,8 @@ export class Members {
 
   init(wanted: string | null, done: Done, ownId?: number): void {
     const { node, settings, world } = this.#server;
-    if (settings.raftWitness) {
-      done(WITNESS_FOUNDS_NOTHING);
+    if (settings.raftWitness || settings.raftReader) {
+      done(settings.raftWitness ? WITNESS_FOUNDS_NOTHING : READER_FOUNDS_NOTHING);
       return;
     }
     const clusterId = wanted ?? node.newClusterId();
@@ -140,6 +143,7 @@ export class Members {
       initTimeoutMs: timeout,
       replaces: automatic?.replaces ?? 0,
       witness: settings.raftWitness ? 'alone' : undefined,
+      isReader: settings.raftReader,
       log: automatic?.log ?? ((text) => logger.notice(text)),
       joined: (welcome, leave) => {
         if (replica === null) this.#joined(welcome, leave, done);
@@ -215,8 +219,9 @@ export class Members {
     }
     const replica = this.#leading(done);
     if (replica === null) return;
-    if (newcomer.witness !== undefined && replica.keyspace.level === FIRST_LEVEL) {
-      done(WITNESS_NEEDS_LEVEL);
+    const refusal = roleRefusal(newcomer, replica);
+    if (refusal !== null) {
+      done(refusal);
       return;
     }
     const { configuration } = replica.raft;
@@ -342,8 +347,26 @@ function joinRequestTimeout(settings: MembersHost['settings']): number {
   return Math.min(settings.raftJoinTimeout, settings.raftConnectionTimeout * 2);
 }
 
-function memberOf(id: NodeId, { address, witness }: Newcomer): Member {
+/** Why a node cannot join in its role. A reader and a voter never take each other's place. */
+function roleRefusal(newcomer: Newcomer, { keyspace, raft }: Replica): ErrorReply | null {
+  const { id, address, replaces, witness, isReader } = newcomer;
+  if (witness !== undefined && keyspace.level === FIRST_LEVEL) return WITNESS_NEEDS_LEVEL;
+  if (isReader && keyspace.level < FOURTH_LEVEL) return READER_NEEDS_LEVEL;
+  const other = raft.configuration.members.find(
+    (member) =>
+      member.isReader !== isReader &&
+      (member.id === id || member.id === replaces || isAt(member, address)),
+  );
+  if (other === undefined) return null;
+  return new ErrorReply(
+    `ERR node ${other.id} at ${other.host}:${other.port} is ${isReader ? 'no' : 'a'} reader, unlike the ` +
+      `node that would replace it. Correct raft.reader, or first send RAFT.NODE REMOVE ${other.id}`,
+  );
+}
+
+function memberOf(id: NodeId, { address, witness, isReader }: Newcomer): Member {
   const member: Member = { id, host: address.host, port: address.port, voting: false };
+  if (isReader) return { ...member, isReader };
   if (witness === undefined) return member;
   return { ...member, isWitness: true, ...(witness === 'hosted' && { isHosted: true }) };
 }
@@ -389,7 +412,7 @@ function lastWithSlots(id: NodeId): ErrorReply {
   );
 }
 
-/** The others do not vote yet, and without `id` they never will. */
+/** The others do not vote, and without `id` they never will. */
 function onlyVoter(id: NodeId): ErrorReply {
   return new ErrorReply(
     `ERR node ${id} is the only voter: removing it would stop writes. Wait for another voter ` +

@@ -4,7 +4,7 @@ import { followState } from '../../commands/follow/state.ts';
 import { setSettings, storedSettings } from '../../commands/policy/settings.ts';
 import type { NameAndValue } from '../../config/config.ts';
 import { PARAMETERS } from '../../config/parameters.ts';
-import { isVoter } from '../../raft/configuration.ts';
+import { hasJoined } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import {
   NO_ROLE,
@@ -77,7 +77,7 @@ class OwnedNode {
       state === 'up' &&
       (member.isLeader ? member.servesReads : member.leader !== NO_NODE) &&
       !member.keyspace.isImporting &&
-      isVoter(member.raft.configuration, member.self);
+      hasJoined(member.raft.configuration, member.self);
     if (this.#phase === 'linking' && serves && this.#groups?.isDone !== false)
       this.#configure(member);
     const role: NodeRole = {

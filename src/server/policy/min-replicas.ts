@@ -3,7 +3,7 @@ import type { ReplicaFacts } from '../../commands/feed/local-replicas.ts';
 import { type Invocation, partsOf, programOf } from '../../commands/scripting/calls.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Shared } from '../node/shared.ts';
-import { isLoneServer } from './lone-server.ts';
+import { isLoneVoter } from './lone-server.ts';
 
 export interface MinReplicasHost extends Pick<Shared, 'settings' | 'node'> {
   readonly replication: {
@@ -24,7 +24,7 @@ export function lacksReplicas(host: MinReplicasHost): boolean {
   if (minReplicasToWrite === 0 || minReplicasMaxLag === 0 || replica?.isLeader !== true)
     return false;
   let good = 0;
-  if (isLoneServer(replica)) {
+  if (isLoneVoter(replica)) {
     if (replica.keyspace.isFollowing) return false;
     for (const { facts } of host.replication.replicas.servers())
       if (facts.state === 'online' && facts.lag <= minReplicasMaxLag) good++;

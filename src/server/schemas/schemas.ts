@@ -10,6 +10,7 @@ import {
   MAX_PREFIX_BYTES,
   MAX_RULES,
   MAX_SPREAD_PREFIXES,
+  MAX_ZONE_BYTES,
 } from '../../slots/placement.ts';
 import { MAX_OWN_ADDRESSES, MAX_SERVERS } from './bounds.ts';
 import {
@@ -58,7 +59,7 @@ const ADDRESS: Record<string, Schema> = {
 };
 const NODE: Schema = object(
   { name: { type: 'string', pattern: '^\\S{40}$' }, ...ADDRESS },
-  { tlsPort: PORT, down: { enum: ['leader', 'follower'] } },
+  { tlsPort: PORT, down: { enum: ['leader', 'follower'] }, isReader: { const: true } },
 );
 const RECORD = object(
   {
@@ -70,10 +71,11 @@ const RECORD = object(
   { cluster: GROUP },
 );
 const PREFIX = { type: 'string', minLength: 1, maxLength: MAX_PREFIX_BYTES };
+const ZONE = { type: 'string', minLength: 1, maxLength: MAX_ZONE_BYTES };
 const RULE = {
   oneOf: [
-    object({ db: COUNT, slot: SLOT }),
-    object({ prefix: PREFIX, slot: SLOT }, { isAutomatic: { enum: [true] } }),
+    object({ db: COUNT, slot: SLOT }, { zone: ZONE }),
+    object({ prefix: PREFIX, slot: SLOT }, { isAutomatic: { enum: [true] }, zone: ZONE }),
   ],
 };
 const PLACEMENT = object(
@@ -131,12 +133,17 @@ const INVITATION = object({
   commit: COUNT,
   isOpen: { type: 'boolean' },
 });
-const MEMBERS = { type: 'array', items: object(MEMBER) };
+const MEMBERS = { type: 'array', items: object(MEMBER, { isReader: { const: true } }) };
 const REPORT = {
   anyOf: [
     object(
       { state: { const: 'empty' }, ...MEMBER, peers: STRING, level: ID, objection: STRING },
-      { isWitness: { const: true }, awaitsInit: { const: true }, redisData: STRING },
+      {
+        isWitness: { const: true },
+        isReader: { const: true },
+        awaitsInit: { const: true },
+        redisData: STRING,
+      },
     ),
     object(
       { state: { const: 'member' }, id: ID, clusterId: STRING, members: MEMBERS, index: COUNT },

@@ -39,7 +39,7 @@ const MEMBER = object(
     link: nullable(object({ state: STRING, ...figures('connectedSecondsAgo connects errors') })),
     progress: nullable(object(figures('match silentMs'))),
   },
-  { diskFault: STRING, isSlow: FLAG },
+  { diskFault: STRING, isSlow: FLAG, isReader: FLAG },
 );
 
 const RAFT = object({
@@ -121,7 +121,7 @@ const SERVING = object(
     ...fields(FLAG, 'isStopping hasLostEntries isQuarantined isLedByWitness isLeftBehind'),
     ...fields(FLAG, 'isImporting isVoter knowsNoSlots keepsUp knowsCommit'),
   },
-  { isCopy: FLAG, isSlow: FLAG },
+  { isCopy: FLAG, isSlow: FLAG, isFreshReader: FLAG },
 );
 
 const ADMISSION = object({
@@ -169,6 +169,7 @@ export const NODE_STATUS: Schema = object(
     serving: SERVING,
     admission: ADMISSION,
     witnessZones: record(STRING),
+    hasHandedOver: FLAG,
     settings: record(STRING),
   },
 );

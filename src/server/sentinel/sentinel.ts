@@ -130,8 +130,7 @@ export class Sentinel implements LocalSentinel, PortHandler {
       admin.transferLeader(0, done);
       return;
     }
-    node.replica?.candidacy.begin();
-    done(OK);
+    done(node.replica === null ? OK : admin.timeoutNow());
   }
 
   /** Called at the end of each turn, and so as soon as a leader is known. */

@@ -13,7 +13,7 @@ export interface ClientMode {
 
 export type ModeSettings = Pick<
   Settings,
-  'raftFollowerProxy' | 'raftFollowerReads' | 'raftSentinelPort'
+  'raftFollowerProxy' | 'raftFollowerReads' | 'raftSentinelPort' | 'raftReader'
 >;
 
 interface Client extends ModeChoices {
@@ -35,7 +35,9 @@ export function modeOf(client: Client, settings: ModeSettings): ClientMode {
     return { proxies: 'all', crossesGroups: expectsLeader && tracking === null, expectsLeader };
   // Programs that know Sentinel send reads to followers, and do not understand MOVED.
   const servesReads =
-    settings.raftFollowerReads || (settings.raftSentinelPort > 0 && !knowsCluster);
+    settings.raftFollowerReads ||
+    settings.raftReader ||
+    (settings.raftSentinelPort > 0 && !knowsCluster);
   return { proxies: servesReads ? 'reads' : 'keyless', crossesGroups: false, expectsLeader };
 }
 

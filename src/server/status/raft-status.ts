@@ -56,6 +56,7 @@ function members(source: StatusSource, replica: Replica): MemberStatus[] {
       port,
       voting: isListed && member.voting && !source.admin.isInactive(id),
       isWitness: member.isWitness === true,
+      ...(member.isReader && { isReader: true }),
       link: id === replica.self ? null : linkStatus(replica, id, now),
       progress:
         follower === undefined

@@ -35,7 +35,7 @@ export class Readiness {
   }
 
   read(): ServingStatus {
-    const { node, isStopping, groups, copies } = this.#source;
+    const { node, isStopping, groups, copies, settings, staleness } = this.#source;
     const is = (test: (member: Replica) => boolean): boolean =>
       node.member !== null && test(node.member);
     return {
@@ -48,6 +48,9 @@ export class Readiness {
       isSlow: is(({ space, self }) => space.isLeftBehind(self) && !isShort(space.own.state)),
       isImporting: is(({ keyspace }) => keyspace.isImporting),
       isVoter: is(({ raft, self }) => isVoter(raft.configuration, self)),
+      ...(settings.raftReader && {
+        isFreshReader: is((member) => staleness.provenIndex(member) !== null),
+      }),
       knowsNoSlots: groups.store.view?.state.ranges.length === 0,
       keepsUp: is(({ now }) => now - this.#keptUpAt <= MAX_BEHIND_MS),
       knowsCommit: is(knowsCommit),

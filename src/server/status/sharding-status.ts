@@ -1,7 +1,9 @@
 import type { MoveFacts } from '../../commands/slots/local-groups.ts';
 import { countSlots } from '../../slots/ranges.ts';
+import { scopeText } from '../../slots/rule-changes.ts';
 import { served } from '../../slots/state.ts';
-import type { MoveStatus, ShardingStatus } from '../../status/types.ts';
+import { zoneText } from '../../status/leader-zone.ts';
+import type { Alarm, MoveStatus, ShardingStatus } from '../../status/types.ts';
 import { crossGroupStatus } from '../groups/cross-group/status.ts';
 import type { StatusSource } from './source.ts';
 
@@ -42,4 +44,17 @@ export function shardingStatus({ groups, node }: StatusSource): ShardingStatus |
     moves: open.slice(0, MAX_LISTED_MOVES).map(moveOf),
     crossGroup: crossGroupStatus(node.replica, groups.crossGroup, groups.locks),
   };
+}
+
+/** On a leader: the rules whose keys this group serves, although they are homed in another zone. */
+export function ruleAlarms({ groups, node, settings }: StatusSource): Alarm[] {
+  const view = node.replica?.isLeader === true ? groups.store.lastView : null;
+  return (view?.state.placement?.rules ?? []).flatMap((rule): Alarm[] => {
+    const { zone, slot } = rule;
+    if (zone === undefined || zone === settings.raftLeaderZone || !view?.serves(slot)) return [];
+    const text =
+      `serves ${scopeText(rule)}, which is homed in zone ${zoneText(zone)}. Give a group that ` +
+      'raft.leader-zone if none has it, and run balsa-admin cluster balance';
+    return [{ code: 'rule-away', text }];
+  });
 }

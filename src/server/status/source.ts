@@ -7,6 +7,7 @@ import type { Groups } from '../groups/groups.ts';
 import type { FoundingGuard } from '../node/bootstrap/founding-guard.ts';
 import type { CopyGuard } from '../node/copies/copy-guard.ts';
 import type { Shared } from '../node/shared.ts';
+import type { StalenessBound } from '../policy/staleness.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
 import type { Replication } from '../replication/replication.ts';
@@ -20,6 +21,7 @@ export interface StatusSource extends Shared {
     isInactive(id: NodeId): boolean;
   };
   readonly copies: CopyGuard;
+  readonly staleness: StalenessBound;
   readonly groups: Groups;
   readonly witnesses: {
     readonly hosted: { all(): readonly { node: Shared['node'] | undefined }[] };

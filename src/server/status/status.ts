@@ -9,6 +9,7 @@ import type { Done } from '../groups/host.ts';
 import { REDACTED } from '../observe/words.ts';
 import type { Upgraded } from '../session/connection.ts';
 import { Admission } from './admission.ts';
+import { LeaderReturn } from './leader-return.ts';
 import { PeerQuestions } from './peer-questions.ts';
 import {
   type Answer,
@@ -31,7 +32,7 @@ import {
   proxyStatus,
   serverStatus,
 } from './server-status.ts';
-import { shardingStatus } from './sharding-status.ts';
+import { ruleAlarms, shardingStatus } from './sharding-status.ts';
 import type { StatusSource } from './source.ts';
 import { Timeline } from './timeline.ts';
 import { WitnessZones } from './witness-zones.ts';
@@ -43,6 +44,7 @@ const MAX_UNREAD_ANSWERS: number = 16 * 1024 * 1024;
 export class Status {
   readonly #source: StatusSource;
   readonly #witnessZones: WitnessZones;
+  readonly #leaderReturn: LeaderReturn;
   readonly #admission: Admission;
   /** By the wall clock. */
   readonly startedAt: number;
@@ -60,6 +62,7 @@ export class Status {
     this.#admission = new Admission(source);
     this.peers = new PeerQuestions(source, (question, done) => this.answer(question, done));
     this.#witnessZones = new WitnessZones(source, this.peers);
+    this.#leaderReturn = new LeaderReturn(source, this.peers);
     // This keeps the reading of the disk's space current, however seldom it is asked for.
     source.events.tick.add(() => diskSpace(source));
     const tells = (read: (parameters: Question['parameters']) => unknown): Answerer => {
@@ -107,10 +110,13 @@ export class Status {
         ...source.groups.alarms,
         ...forkAlarms(source),
         ...source.copies.alarms,
+        ...this.#leaderReturn.alarms,
+        ...ruleAlarms(source),
       ],
       serving,
       admission: this.#admission.read(),
       witnessZones: this.#witnessZones.read(),
+      ...(this.#leaderReturn.hasHandedOver && { hasHandedOver: true }),
       settings: comparedSettings(source),
     };
   }

@@ -72,7 +72,13 @@ export class HostedWitness {
 
   #newNode(): Node {
     const { server, filename } = this.#setup;
-    const own = { raftWitness: true, raftLogFilename: filename, raftId: 0, raftClusterSecret: '' };
+    const own = {
+      raftWitness: true,
+      raftReader: false,
+      raftLogFilename: filename,
+      raftId: 0,
+      raftClusterSecret: '',
+    };
     // All other settings stay the server's, also when they change.
     const settings: Settings = Object.assign(Object.create(server.settings), own);
     const { world, table, logger } = server;

@@ -14,6 +14,7 @@ const BAD_CLUSTER_ID = new ErrorReply('ERR cluster id must be 32 characters');
 const OWN_CLUSTER = new ErrorReply(
   'ERR this server is a member of that cluster: its witness belongs on another server',
 );
+const READER = new ErrorReply('ERR a reader hosts no witness: choose a server that votes');
 const NO_DISK = new ErrorReply('ERR a witness needs a disk, but raft.log-filename is empty');
 const TOO_MANY = new ErrorReply(`ERR this server already hosts ${MAX_HOSTED} witnesses`);
 const NOT_HOSTED = new ErrorReply('ERR this server hosts no witness of that cluster');
@@ -87,6 +88,7 @@ export class Hosting {
     const { node, settings } = this.#server;
     if (clusterId.length !== CLUSTER_ID_BYTES) return BAD_CLUSTER_ID;
     if (clusterId === node.member?.clusterId) return OWN_CLUSTER;
+    if (settings.raftReader) return READER;
     if (settings.raftLogFilename === '') return NO_DISK;
     const known = this.#all.get(clusterId);
     if (!this.#isOpen || known?.isBusy === true) return TRY_AGAIN;

@@ -3,8 +3,8 @@ import type { NodeId } from '../../base/ids.ts';
 import type { HostPort } from '../../commands/local.ts';
 import {
   type Configuration,
-  dataMembers,
   dataVoterIds,
+  electableMembers,
   type Member,
   voterIds,
   witnessesOf,
@@ -109,7 +109,7 @@ function drawback(cost: number): string {
 function whyNeedless({ configuration, directory }: Situation, witness: Member): string | null {
   if (dataVoterIds(configuration).length > 2) return 'the group has a third data member';
   // A learner counts: it may be replacing a data member.
-  if (dataMembers(configuration).length < 2) return 'the group has only one data member';
+  if (electableMembers(configuration).length < 2) return 'the group has only one data member';
   if (directory !== null && isForgotten(directory, directory.self))
     return 'the group has left the cluster';
   const hasOther = witnessesOf(configuration).some(({ id, voting }) => voting && id !== witness.id);
@@ -134,7 +134,9 @@ export function serversOf({ self, groups }: Directory): Candidate[] {
   const others = groups.filter(({ id, status }) => status === 'active' && id !== self);
   const sorted = others.toSorted((a, b) => (a.id < b.id ? -1 : 1));
   const ring = [...sorted.filter(({ id }) => id > self), ...sorted.filter(({ id }) => id < self)];
-  return ring.flatMap(({ nodes }) => nodes.map((node, i) => ({ ...node, leads: i === 0 })));
+  const all = ring.flatMap(({ nodes }) => nodes.map((node, i) => ({ ...node, leads: i === 0 })));
+  // A witness would give a vote to a server that is meant to have none.
+  return all.filter(({ isReader }) => isReader !== true);
 }
 
 function hostsFor(situation: Situation, directory: Directory): Host[] {
@@ -154,7 +156,7 @@ function rankOf(
   server: Candidate,
   isUnknownShared: boolean,
 ): number {
-  const members = dataMembers(configuration);
+  const members = electableMembers(configuration);
   const zones = members.map(zone);
   const own = zone(server);
   const isKnown = own !== undefined && !zones.includes(undefined);

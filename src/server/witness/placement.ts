@@ -2,7 +2,7 @@ import { addressText } from '../../base/address.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { NO_TERM, type Term } from '../../base/ids.ts';
 import type { HostPort } from '../../commands/local.ts';
-import { dataMembers, type Member } from '../../raft/configuration.ts';
+import { electableMembers, type Member } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { nodeName } from '../../slots/state.ts';
@@ -161,7 +161,7 @@ export class Placement {
 
   #survey({ raft, self, now }: Replica, done: () => void): void {
     const directory = this.#directory() ?? { self: '', groups: [] };
-    const members = dataMembers(raft.configuration)
+    const members = electableMembers(raft.configuration)
       .filter(({ id }) => id !== self)
       .map(({ id, host, port }) => ({ name: nodeName(directory.self, id), host, port }));
     const others = serversOf(directory).filter(({ down }) => down === undefined);
@@ -203,7 +203,9 @@ export class Placement {
   }
 
   #askToHost(replica: Replica, host: NamedServer, done: (reply: Reply) => void): void {
-    const others = dataMembers(replica.raft.configuration).filter(({ id }) => id !== replica.self);
+    const others = electableMembers(replica.raft.configuration).filter(
+      ({ id }) => id !== replica.self,
+    );
     const addresses = [this.#server.address(), ...others].map(addressText);
     this.#isAsking = true;
     const command = ['RAFT.NODE', 'HOST', replica.clusterId, ...addresses];

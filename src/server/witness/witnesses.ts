@@ -1,5 +1,5 @@
 import { NO_NODE } from '../../base/ids.ts';
-import { dataMembers, dataVoterIds, witnessesOf } from '../../raft/configuration.ts';
+import { dataVoterIds, electableMembers, witnessesOf } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import { ONE_DATA_MEMBER } from '../../status/health.ts';
@@ -80,7 +80,8 @@ export class Witnesses {
 function fragility(replica: Replica): string | null {
   const { configuration } = replica.raft;
   if (statusOf(replica) === 'missing') return NO_WITNESS;
-  const isAlone = dataMembers(configuration).length === 1 && configuration.members.length > 1;
+  const isAlone =
+    electableMembers(configuration).length === 1 && witnessesOf(configuration).length > 0;
   return isAlone ? ONE_DATA_MEMBER : null;
 }
 

@@ -11,12 +11,14 @@ import {
 import { NOT_SHARDED } from '../../../commands/slots/slot-entry.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
-import { ErrorReply, isError, OK } from '../../../resp/reply.ts';
+import { ErrorReply, isError, OK, type Reply } from '../../../resp/reply.ts';
 import { SLOTS } from '../../../slots/key-slot.ts';
 import {
   hasSameAutomaticRules,
+  hasZones,
   needsFourthLevel,
   type Placement,
+  type Rule,
   type Scope,
 } from '../../../slots/placement.ts';
 import {
@@ -38,9 +40,13 @@ import type { SlotStore } from '../slot-store.ts';
 import { type CrossGroup, carry, type GroupSurvey, surveyGroups } from './carrying.ts';
 
 const SYNTAX = new ErrorReply(
-  'ERR RAFT.SLOTS RULE takes LIST, ADD <PREFIX prefix | DB index>... [SLOT slot], or DROP <PREFIX prefix | DB index>...',
+  'ERR RAFT.SLOTS RULE takes LIST, ADD <PREFIX prefix | DB index>... [SLOT slot] [ZONE zone], ' +
+    'or DROP <PREFIX prefix | DB index>...',
 );
 const MOVING = cannotChangeRules('slots are being moved. Try again when that has ended');
+const ZONES_NEED_LEVEL = cannotChangeRules(
+  'a zone needs all groups to answer, and to be at feature level 4. See balsa-admin cluster status',
+);
 
 interface RuleParts {
   readonly store: SlotStore;
@@ -59,19 +65,7 @@ export function ruleRequest(host: GroupsHost, parts: RuleParts, args: Args, done
     done(LEADER_CHANGED);
   else if (args.count === 1 && args.is(0, 'LIST')) {
     const rules = lastView?.state.placement?.rules ?? [];
-    done(
-      rules.map((rule) =>
-        'db' in rule
-          ? ['db', rule.db, 'slot', rule.slot]
-          : [
-              'prefix',
-              rule.prefix,
-              'slot',
-              rule.slot,
-              ...(rule.isAutomatic ? ['automatic', 1] : []),
-            ],
-      ),
-    );
+    done(rules.map(ruleReply));
   } else {
     const change = parseChange(args, leader.keyspace.count);
     const next = isError(change) ? change : placementAfter(leader, change);
@@ -82,11 +76,21 @@ export function ruleRequest(host: GroupsHost, parts: RuleParts, args: Args, done
   }
 }
 
+function ruleReply(rule: Rule): Reply {
+  return [
+    ...('db' in rule ? ['db', rule.db] : ['prefix', rule.prefix]),
+    ...['slot', rule.slot],
+    ...(rule.isAutomatic ? ['automatic', 1] : []),
+    ...(rule.zone === undefined ? [] : ['zone', rule.zone]),
+  ];
+}
+
 function parseChange(args: Args, databases: number): RuleChange | ErrorReply {
   const action = args.string(0).toLowerCase();
   if ((action !== 'add' && action !== 'drop') || args.count % 2 === 0) return SYNTAX;
   const scopes: Scope[] = [];
   let slot: number | undefined;
+  let zone: string | undefined;
   for (let i = 1; i < args.count; i += 2) {
     const value = args.string(i + 1);
     const isBelow = (limit: number): boolean => /^\d{1,10}$/.test(value) && Number(value) < limit;
@@ -97,9 +101,10 @@ function parseChange(args: Args, databases: number): RuleChange | ErrorReply {
     } else if (args.is(i, 'SLOT') && action === 'add' && slot === undefined) {
       if (!isBelow(SLOTS)) return cannotChangeRules(`slots go from 0 to ${SLOTS - 1}`);
       slot = Number(value);
-    } else return SYNTAX;
+    } else if (args.is(i, 'ZONE') && action === 'add' && zone === undefined) zone = value;
+    else return SYNTAX;
   }
-  return scopes.length === 0 ? SYNTAX : { action, scopes, slot };
+  return scopes.length === 0 ? SYNTAX : { action, scopes, slot, zone };
 }
 
 /** Null: nothing changes. */
@@ -139,7 +144,7 @@ function withSurvey(
     const carriesKeys = !hasSameAutomaticRules(before, next);
     then({ placement: records ? withSpread(next, dropped) : next, carriesKeys, groups });
   };
-  if (ended.length === 0 || keyspace.level < FOURTH_LEVEL) surveyed(null);
+  if ((ended.length === 0 && !hasZones(next)) || keyspace.level < FOURTH_LEVEL) surveyed(null);
   else if (store.view === null) surveyed([]);
   else if (store.isApart) surveyed(null);
   else crossGroup.caller.run(surveyGroups(crossGroup), 'node', surveyed);
@@ -172,7 +177,10 @@ function commit(
     whenAllKnow(world, leader, leader.applied, () => done(OK));
   };
   const text = JSON.stringify(placement);
-  if (store.view?.servesAll !== false)
+  const isFirstZone = hasZones(placement) && !needsFourthLevel(store.lastView?.state.placement);
+  const isAlone = store.isApart && leader.keyspace.level >= FOURTH_LEVEL;
+  if (isFirstZone && groups === null && !isAlone) done(ZONES_NEED_LEVEL);
+  else if (store.view?.servesAll !== false)
     store.change({ kind: 'rules', cluster: leader.clusterId, placement }, finish);
   else if (store.isApart) done(cannotChangeRules('the groups are not linked. Use CLUSTER MEET'));
   else if (!carriesKeys) crossGroup.inAllGroups([CHECK_RULES, text], [SET_RULES, text], finish);

@@ -90,7 +90,8 @@ export class Bootstrap {
   init(clusterId: string | null, done: (reply: Reply) => void): void {
     const { raftPeers, raftAutoInit, raftWitness, raftFoundingDelay } = this.#server.settings;
     const until = this.#server.now() + raftFoundingDelay + INIT_TIMEOUT;
-    if (raftPeers === '' || raftAutoInit || raftWitness) this.#members.init(clusterId, done);
+    const onlyJoins = raftWitness || this.#server.settings.raftReader;
+    if (raftPeers === '' || raftAutoInit || onlyJoins) this.#members.init(clusterId, done);
     else if (this.#request !== null) done(INIT_RUNS);
     else this.#request = { clusterId, until, done, obstacle: 'the peers have not answered' };
   }
@@ -142,8 +143,9 @@ export class Bootstrap {
     } else {
       this.#members.init(null, (reply) => {
         if (!isError(reply)) logger.notice('Created a new cluster with this node as its leader');
-        // A witness can still join a cluster.
-        else if (settings.raftWitness) logger.warning(`${setting} failed: ${reply.text}`);
+        // A witness or a reader can still join a cluster.
+        else if (settings.raftWitness || settings.raftReader)
+          logger.warning(`${setting} failed: ${reply.text}`);
         else
           this.#server.unfit(
             `${setting} failed: ${reply.text}. Check the permissions and free space of ${settings.dir}`,
@@ -174,7 +176,7 @@ export class Bootstrap {
     const isReady = this.#server.node.state === 'uninitialized' && this.guard.hasListened;
     const objection = this.guard.objection ?? (isReady ? '' : 'it is starting');
     const report = emptyReport(this.#server, this.#id, objection);
-    if (objection !== '' || this.#server.settings.raftAutoInit) return report;
+    if (report.objection !== '' || this.#server.settings.raftAutoInit) return report;
     return { ...report, objection: AWAITS_INIT, awaitsInit: true };
   }
 
@@ -299,9 +301,9 @@ export class Bootstrap {
 }
 
 /** What an empty node that creates no cluster by itself is waiting for. */
-function remedy({ raftWitness, clusterEnabled, standalone }: Settings): string {
+function remedy({ raftWitness, raftReader, clusterEnabled, standalone }: Settings): string {
   const join = 'RAFT.CLUSTER JOIN with the address of a member';
-  if (raftWitness || standalone) return `waits for ${join}`;
+  if (raftWitness || raftReader || standalone) return `waits for ${join}`;
   if (clusterEnabled) return `waits for balsa-admin cluster, redis-cli --cluster or ${join}`;
   return (
     'answers NOCLUSTER. For a single server, restart it with --standalone. For a cluster, set ' +

@@ -21,7 +21,9 @@ const wait = (why: string): Decision => ({ kind: 'wait', why });
 export function decide(self: EmptyReport, answers: readonly Answer[], isTold = false): Decision {
   const members = answers.filter((answer) => answer.state === 'member');
   const [newest] = members.toSorted((a, b) => b.index - a.index);
-  if (newest === undefined) return decideFounding(self, answers, isTold);
+  const ofVoters = answers.filter((answer) => !isOfReader(answer, newest));
+  if (newest === undefined)
+    return self.isReader ? wait(self.objection) : decideFounding(self, ofVoters, isTold);
   const { clusterId } = newest;
   const other = members.find((member) => member.clusterId !== clusterId);
   if (other !== undefined) {
@@ -31,9 +33,21 @@ export function decide(self: EmptyReport, answers: readonly Answer[], isTold = f
   for (const { invitation } of members) {
     if (invitation !== undefined) return { kind: 'accept', clusterId, invitation };
   }
-  const replaces = predecessor(self, newest, answers);
+  const voters = newest.members.filter(({ isReader }) => isReader !== true);
+  const replaces = self.isReader ? 0 : predecessor(self, voters, ofVoters);
   if (replaces === null) return wait(`cannot tell which member it replaces: ${silent(answers)}`);
   return { kind: 'join', via: members.map(({ address }) => address), replaces };
+}
+
+/** Readers may be listed in `raft.peers` or not, so they are left out wherever peers are counted. */
+function isOfReader(answer: Answer, newest: MemberReport | undefined): boolean {
+  if (answer.state === 'empty') return answer.isReader === true;
+  const member = newest?.members.find((one) =>
+    answer.state === 'member'
+      ? one.id === answer.id
+      : addressText(one) === addressText(answer.address),
+  );
+  return member?.isReader === true;
 }
 
 /** Takes every peer, not a majority: the one that is silent may be the one with the data. */
@@ -71,7 +85,7 @@ function decideFounding(self: EmptyReport, answers: readonly Answer[], isTold: b
 /** The member that this node was before it lost its disk; 0: none; null: not known yet. */
 function predecessor(
   self: EmptyReport,
-  { members }: MemberReport,
+  members: MemberReport['members'],
   answers: readonly Answer[],
 ): number | null {
   if (members.some(({ id }) => id === self.id)) return 0;

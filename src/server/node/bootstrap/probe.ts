@@ -20,6 +20,7 @@ export interface EmptyReport extends HostPort {
   /** Its only objection is `raft.auto-init no`, which RAFT.CLUSTER INIT on any peer overrules. */
   readonly awaitsInit?: true;
   readonly isWitness?: true;
+  readonly isReader?: true;
   /** Tells the Redis files in its `dir` from others; empty or absent: it has none. */
   readonly redisData?: string;
 }
@@ -29,7 +30,7 @@ export interface MemberReport {
   readonly id: number;
   readonly clusterId: string;
   /** Its newest configuration, and the index of that. */
-  readonly members: readonly ({ readonly id: number } & HostPort)[];
+  readonly members: readonly ({ readonly id: number; readonly isReader?: true } & HostPort)[];
   readonly index: number;
   /** Only for an empty node that is among the founding members. */
   readonly invitation?: Invitation;

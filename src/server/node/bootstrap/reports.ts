@@ -21,6 +21,9 @@ export function emptyReport(server: MembersHost, id: NodeId, objection: string):
   const peers = names.sort().join(',');
   const level = allowedLevel(server.settings);
   const report: EmptyReport = { state: 'empty', id, host, port, peers, level, objection };
+  // The objection keeps an older release from making it a founder, and so a voter.
+  if (server.settings.raftReader)
+    return { ...report, isReader: true, objection: 'it is a reader, which only joins a cluster' };
   return server.settings.raftWitness
     ? { ...report, isWitness: true }
     : { ...report, redisData: redisDataMark(server) };
