@@ -111,7 +111,10 @@ function columnsOf(cluster: ClusterView): Column<NodeView>[] {
   const ago = (time: number | null): string =>
     time === null ? 'none' : `${age((cluster.time - time) / 1000)} ago`;
   const hasZones = cluster.groups.some(({ nodes }) => nodes.some(({ details }) => details?.zone));
-  const zone: Column<NodeView> = { title: 'Zone', cell: ({ details }) => details?.zone || NO_VALUE };
+  const zone: Column<NodeView> = {
+    title: 'Zone',
+    cell: ({ details }) => details?.zone || NO_VALUE,
+  };
   return [
     { title: 'Node', cell: (node) => <Name node={node} cluster={cluster} /> },
     ...(hasZones ? [zone] : []),
