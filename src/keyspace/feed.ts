@@ -19,6 +19,16 @@ export interface FeedState {
   /** Log times of the last PING, and of the last sign that some node has a replica. */
   pingedAt: number;
   keptAt: number;
+  // The rest is for readers of the whole cluster, from level 4 on.
+  /** The index of the last entry with a mark that other groups' feeds depend on. */
+  markedAt?: number;
+  /** The offsets at which the group has last stopped and begun being sharded. */
+  wholeFrom?: number;
+  wholeUntil?: number;
+  /** Where a move has given the group its first slots. */
+  joins?: readonly { readonly move: string; readonly offset: number }[];
+  /** All members keep their backlog from this offset on. */
+  neededFrom?: number | null;
 }
 
 export interface SavedWithFeed extends SavedKeyspace {
@@ -31,6 +41,12 @@ export interface FeedRecorder extends KeyObserver {
   readonly expiredNames: string[];
   /** Returns what forgets all that is recorded from now on. */
   mark(): () => void;
+  /** Records a PING with this message. */
+  ping(message: string): void;
+  /** Sends what is recorded, so that the rest of the entry comes in another transaction. */
+  endBlock(): void;
+  /** The kind of slot entry that has changed the map; empty if none has. */
+  mapChange: string;
 }
 
 /** One observer that tells two; null if there is none. */

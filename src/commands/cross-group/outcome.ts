@@ -10,6 +10,7 @@ import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import type { CommandTable } from '../command-table.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { sendApart } from '../feed/marks.ts';
 import { isBounded } from '../transactions/bounded.ts';
 import { answer, OUTCOME, type PartRequest } from './format.ts';
 import { storeKeys } from './loans.ts';
@@ -68,14 +69,18 @@ function commit(table: CommandTable, whole: RunContext, { call, words }: Outcome
   const now = keyspace.level >= FOURTH_LEVEL && isCount(Number(given)) ? Number(given) : lock.time;
   // The keys are known only as they have been from the lock until this entry.
   const clock = Math.max(lock.time, Math.min(now, keyspace.clock));
-  const replies = keyspace.at(asUnixMs(clock), () => {
-    const result = part === null ? [] : runPrepared(whole, part, now);
-    const stored = storeKeys(keyspace, Buffer.from(changes, 'latin1'));
-    for (const { db, key } of stored) keyspace.database(db).noteIfMissing(key);
-    // These writes have ended the tracking that began with the lock.
-    whole.stopwatch?.lends?.([...stored, ...keysRead(part?.steps ?? [])]);
-    return result;
-  });
+  const apply = (): Reply[] =>
+    keyspace.at(asUnixMs(clock), () => {
+      const result = part === null ? [] : runPrepared(whole, part, now);
+      const stored = storeKeys(keyspace, Buffer.from(changes, 'latin1'));
+      for (const { db, key } of stored) keyspace.database(db).noteIfMissing(key);
+      // These writes have ended the tracking that began with the lock.
+      whole.stopwatch?.lends?.([...stored, ...keysRead(part?.steps ?? [])]);
+      return result;
+    });
+  const replies = lock.isShared
+    ? apply()
+    : sendApart(keyspace, { kind: 'commit', id, home: lock.home }, apply);
   // The coordinator has those of the rehearsal.
   if (part === null || isBounded(part.steps.slice(part.head.checks ?? 0))) return [];
   if (call === 'recover') keepReplies(keyspace, part, replies);

@@ -2,6 +2,7 @@
 
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
+import { LIMITS } from '../../base/limits.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Journal } from '../../keyspace/undo/journal.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
@@ -14,6 +15,8 @@ import { refusalOf } from '../budget.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import type { CommandTable } from '../command-table.ts';
 import { OOM } from '../errors.ts';
+import { sendMark } from '../feed/marks.ts';
+import { isPartForSource } from '../follow/source-parts.ts';
 import { READ_ONLY } from '../follow/state.ts';
 import { type IndexPart, indexPart, lastChangeOf } from '../search/group-parts.ts';
 import { failedCheck } from '../transactions/exec.ts';
@@ -93,7 +96,8 @@ function runChecked(context: PartContext, admitted: Admitted): Reply[] {
   const { keyspace } = context;
   const { part } = admitted;
   const { head, steps } = part;
-  if (keyspace.isReadOnly && isOfWrite(part)) return refusedWith(READ_ONLY);
+  if (keyspace.isReadOnly && isOfWrite(part) && !isPartForSource(PART_WRITE, part))
+    return refusedWith(READ_ONLY);
   if (context.isShort && (needsMemory(part) || renamesIntoFullGroup(part, context.isOwnShort)))
     return refusedWith(OOM);
   const failure = failedCheck(keyspace, part);
@@ -147,7 +151,9 @@ function admission(
   const { call, id, since, timing } = part.head;
   // A part at a fixed time runs under the lock that it already has.
   const isFixed = timing?.isFixed === true;
-  if (call === 'prepare') return isFixed || ledger.mayLock(id, claim) ? 'ok' : 'busy';
+  // At level 3, a full table does not even let a transaction replace its own lock.
+  const isFull = keyspace.level < FOURTH_LEVEL && ledger.locks.size >= LIMITS.locks;
+  if (call === 'prepare') return isFixed || (!isFull && ledger.mayLock(id, claim)) ? 'ok' : 'busy';
   if (call === 'read' && id !== '') return ledger.locks.has(id) ? 'ok' : 'fenced';
   // An index from the future is one of the log that this group had before it was recovered.
   const isKnown = since !== undefined && since <= keyspace.index;
@@ -196,7 +202,10 @@ function prepare(context: PartContext, admitted: Admitted, checked: Reply[]): Re
 function lock(keyspace: Keyspace, { part, claim, span }: Admitted, hasSteps: boolean): void {
   const { id, home = '', timeout = 0, isShared } = part.head;
   const { index, clock: time, crossGroup, level } = keyspace;
-  if (!isShared) crossGroup.writtenAt = index;
+  if (!isShared) {
+    crossGroup.writtenAt = index;
+    sendMark(keyspace, { kind: 'lock', id });
+  }
   keepWork(keyspace, id, isShared || !hasSteps ? null : encodeArgs(part.args));
   // Fields that are undefined are not stored, so a lock of level 3 keeps its form.
   const isRead = (level >= FOURTH_LEVEL && isShared && part.head.isRead) || undefined;
@@ -236,7 +245,10 @@ function run(context: PartContext, { part, span }: Admitted, checked: Reply[]): 
   if (head.call === 'decide') {
     dropSwappedArrivals(keyspace, steps);
     keyspace.crossGroup.ledger.commit({ id, writers, time: keyspace.clock, times });
-    if (writers.length > 0) keyspace.crossGroup.writtenAt = keyspace.index;
+    if (writers.length > 0) {
+      keyspace.crossGroup.writtenAt = keyspace.index;
+      sendMark(keyspace, { kind: 'decide', id, writers });
+    }
     for (const group of writers) keepChanges(keyspace, id, group, changes.get(group) ?? '');
   }
   const values = changes.size === 0 ? [] : [...changes].flat();

@@ -23,6 +23,8 @@ export type FeedOperation =
   | { readonly kind: 'select' }
   /** The node has replicas. They get a PING, or are asked for their offsets. */
   | { readonly kind: 'ping' | 'acks' }
+  /** From level 4 on: the lowest offset that a reader of the whole cluster needs; null: there is none. */
+  | { readonly kind: 'retain'; readonly id: string; readonly from: number | null }
   /** Ends the feed, unless a replica was heard of meanwhile. */
   | { readonly kind: 'end'; readonly keptAt: number };
 
@@ -75,6 +77,9 @@ function run(keyspace: Keyspace, operation: FeedOperation): void {
     case 'acks':
       if (feed !== null) feed.keptAt = clock;
       if (recorder instanceof Recorder) recorder.wants = operation.kind;
+      return;
+    case 'retain':
+      if (feed?.id === operation.id) feed.neededFrom = operation.from;
       return;
     case 'end':
       if (feed?.keptAt === operation.keptAt) keyspace.feed = null;

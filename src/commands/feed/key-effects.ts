@@ -4,10 +4,13 @@ import { dumpValue } from '../../keyspace/rdb/dump.ts';
 import { replyOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
 import { SetReply } from '../../resp/reply.ts';
+import { normalized } from '../../slots/ranges.ts';
+import { served } from '../../slots/state.ts';
 import type { Call } from '../command.ts';
 import { getKeys } from '../key-positions.ts';
 import { type EffectWriter, MAX_EFFECT_BYTES } from './effect-writer.ts';
 import { sendHash } from './hash-effects.ts';
+import { sendMark } from './marks.ts';
 
 /** More than any collection has, and exact as a number. */
 export const ALL: number = 2 ** 32;
@@ -48,6 +51,18 @@ export function deleteLeftovers(call: Call): void {
 export function verbatim(call: Call): void {
   deleteLeftovers(call);
   if (call.run()) call.repeat();
+}
+
+/** The command acts on all keys of a database. In a sharded cluster, those are only the group's. */
+export function onAllKeys(call: Call): void {
+  if (!call.run()) return;
+  const { keyspace } = call;
+  const state = keyspace.slots?.state;
+  if (state !== undefined) {
+    const rules = state.placement?.rules ?? [];
+    sendMark(keyspace, { kind: 'scope', slots: normalized(served(state)), rules });
+  }
+  call.repeat();
 }
 
 /** The command depends on the time, or not all servers have it or agree on its result. */

@@ -46,6 +46,9 @@ export class Recorder implements FeedRecorder, Call {
   readonly expiredNames: string[] = [];
   /** The entry asks for a PING even if it has no effect, for acknowledgements, or for SELECT 0. */
   wants: 'ping' | 'acks' | 'select' | null = null;
+  mapChange = '';
+  /** Takes what {@link out} holds. */
+  onBlock: () => void = () => {};
   // The call. It is reused, as commands with effects do not run each other.
   command: DataCommand = undefined as never;
   request: unknown = null;
@@ -82,6 +85,7 @@ export class Recorder implements FeedRecorder, Call {
   reset(): void {
     this.out.reset();
     this.wants = null;
+    this.mapChange = '';
     this.request = null;
     this.reply = null;
   }
@@ -143,6 +147,21 @@ export class Recorder implements FeedRecorder, Call {
 
   send(words: readonly Word[]): void {
     this.out.command(this.db.index, words);
+  }
+
+  ping(message: string): void {
+    this.out.command(null, ['PING', message]);
+  }
+
+  endBlock(): void {
+    const { out } = this;
+    const { limit, length } = out;
+    this.sendResults();
+    out.select(0);
+    if (out.isLost || out.length === 0) return;
+    this.onBlock();
+    out.reset();
+    out.limit = limit - length;
   }
 
   repeat(): void {

@@ -5,7 +5,7 @@ import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readInt32 } from '../args.ts';
 import { type Call, type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { DATABASE_OUT_OF_RANGE, SAME_OBJECT, SYNTAX_ERROR } from '../errors.ts';
-import { results, verbatim } from '../feed/key-effects.ts';
+import { onAllKeys, results, verbatim } from '../feed/key-effects.ts';
 import { NO_SWAPDB } from '../slots/errors.ts';
 import { swapRefusal } from '../slots/placement.ts';
 import { copyKey, moveKey, spendCopy } from './move-key.ts';
@@ -165,7 +165,7 @@ export const swapdb: DataCommand = dataCommand<SwapRequest>({
   complexity: 'O(1)',
   syntax: 'index1 index2',
   categories: ['keyspace', 'dangerous'],
-  effect: verbatim,
+  effect: onAllKeys,
   parse: parseSwapdb,
   run: runSwapdb,
 });

@@ -3,7 +3,7 @@ import { type ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SLOT_LOCKED } from '../cross-group/scope.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
-import { verbatim } from '../feed/key-effects.ts';
+import { onAllKeys } from '../feed/key-effects.ts';
 import { dropAllIndexes } from '../search/catalog.ts';
 import { dropCopiedIndexes } from '../search/replication/from-source.ts';
 
@@ -63,7 +63,7 @@ export const flushdb: DataCommand = dataCommand<FlushRequest>({
   syntax: '[ASYNC | SYNC]',
   categories: ['keyspace', 'dangerous'],
   tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
-  effect: verbatim,
+  effect: onAllKeys,
   parse: parseFlush,
   run: runFlushdb,
 });
@@ -81,7 +81,7 @@ export const flushall: DataCommand = dataCommand<FlushRequest>({
   syntax: '[ASYNC | SYNC]',
   categories: ['keyspace', 'dangerous'],
   tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
-  effect: verbatim,
+  effect: onAllKeys,
   parse: parseFlush,
   run: runFlushall,
 });

@@ -20,6 +20,7 @@ import { wholeState } from '../../slots/unsharding.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand } from '../command.ts';
 import { storeKeys } from '../cross-group/loans.ts';
+import { sendMark } from '../feed/marks.ts';
 import { entryExclusion } from '../load/exclusions.ts';
 
 export const CHECK_RULES = 'raft.rules-check';
@@ -196,6 +197,7 @@ export const placementCommands: readonly DataCommand[] = [
     effect: null,
     parse: (args) => ({ next: JSON.parse(args.string(1)), parcels: readStrings(args, 2) }),
     run({ keyspace }, { next, parcels }): Reply {
+      sendMark(keyspace, { kind: 'rules' });
       if (keyspace.slots !== null) setPlacement(keyspace, keyspace.slots.state, next);
       for (const keys of parcels) storeKeys(keyspace, Buffer.from(keys, 'latin1'));
       return OK;

@@ -1,7 +1,7 @@
 import { crc32c } from '../../../raftlog/index.ts';
 import { FEED_FORMAT } from '../../commands/feed/effect-writer.ts';
+import { sendNewMap } from '../../commands/feed/move-marks.ts';
 import { Recorder } from '../../commands/feed/recorder.ts';
-import { sendSlotChanges } from '../../commands/feed/slot-effects.ts';
 import type { FeedState } from '../../keyspace/feed.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { encodeCommand } from '../../resp/command-encoder.ts';
@@ -29,6 +29,7 @@ export class RunningFeed {
     this.state = state;
     this.backlog = new Backlog(state.offset, keepsFrom);
     this.recorder = new Recorder(keyspace);
+    this.recorder.onBlock = () => this.#appendBlock(keyspace.clock);
     this.#first = keyspace.index;
     this.#last = keyspace.index;
     this.#offsets[this.#last % REMEMBERED] = state.offset;
@@ -51,6 +52,13 @@ export class RunningFeed {
 
   /** Appends what was recorded. It begins and ends in database 0, so a reader can start at any entry. */
   finish(index: number, clock: number): void {
+    this.#appendBlock(clock);
+    this.recorder.reset();
+    this.#last = index;
+    this.#offsets[index % REMEMBERED] = this.state.offset;
+  }
+
+  #appendBlock(clock: number): void {
     const { state, recorder } = this;
     const { out, wants } = recorder;
     const isNewSecond = clock - (clock % SECOND) > state.pingedAt;
@@ -64,9 +72,6 @@ export class RunningFeed {
     if (wants === 'acks') this.#append(GETACK);
     if (wants === 'select') this.#append(SELECT);
     if (out.hasFieldDeadlines) state.fieldsAt = state.offset;
-    recorder.reset();
-    this.#last = index;
-    this.#offsets[index % REMEMBERED] = state.offset;
   }
 
   #append(bytes: Buffer, length: number = bytes.length): void {
@@ -105,7 +110,7 @@ export class Feed {
   /** The entry's command has changed which slots are served. */
   slotsChanged(running: RunningFeed, before: SlotView | null): void {
     running.recorder.sendResults();
-    sendSlotChanges(running.recorder.out, this.#keyspace, before);
+    sendNewMap(running.recorder, before);
   }
 
   /** An entry is applied; `running` was the feed when it began. */

@@ -100,7 +100,8 @@ export class Ledger {
   }
 
   mayLock(id: string, claim: Claim): boolean {
-    return this.#locks.size < LIMITS.locks && this.conflict(claim, id) === undefined;
+    const hasRoom = this.#locks.size < LIMITS.locks || this.#locks.has(id);
+    return hasRoom && this.conflict(claim, id) === undefined;
   }
 
   /** Replaces an earlier lock of the same transaction. */
