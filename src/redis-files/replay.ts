@@ -1,6 +1,7 @@
 import { asUnixMs } from '../base/ids.ts';
 import { refusalOf } from '../commands/budget.ts';
 import { arityError } from '../commands/command-table.ts';
+import { resolveForSource } from '../commands/follow/source-stream.ts';
 import { hasFailed, namesDeadline, withoutIdleLimit } from '../commands/load/source-command.ts';
 import type { Renames } from '../commands/policy/renames.ts';
 import { isAboutIndexes } from '../commands/search/replication/changes.ts';
@@ -122,7 +123,7 @@ export class Replay {
       this.#catalog.takeCommand(given, this.#db, this.#place(offset));
       return;
     }
-    const command = scratch.table.resolve(given);
+    const command = resolveForSource(scratch.table, given);
     if (isError(command)) {
       this.#refuse(given, offset, null);
       return;

@@ -1,7 +1,21 @@
 import type { ErrorReply } from '../../resp/reply.ts';
+import type { SlotRange } from '../../slots/ranges.ts';
 
 /** Ends the reply to REPLCONF MEMBERS if the server is a whole cluster, which Sentinels may fail over. */
 export const LONE_MARK = 'lone';
+
+/** `same`: all keys if the source is not sharded, and otherwise those of its group, as in release 0.3. */
+export type WantedScope = 'cluster' | 'group' | 'same';
+
+/** The reply to REPLCONF SCOPE: which keys the replica will get. */
+export interface Coverage {
+  readonly scope: 'cluster' | 'group';
+  readonly slots: readonly SlotRange[];
+  /** The ids of the source's groups, its own first. Two lists are of one cluster if they share any. */
+  readonly groups: readonly string[];
+  /** Where the source has been reached, as it sees that itself. */
+  readonly address?: string;
+}
 
 /** What a connection has said with REPLCONF. */
 export interface SyncWishes {
@@ -22,6 +36,11 @@ export interface SyncWishes {
   server: 'balsa' | 'redis-8' | 'valkey-9' | 'other';
   /** Whether a balsa replica was sent {@link LONE_MARK}; absent: it has not asked. */
   wasToldLone?: boolean;
+  /** What it has asked for, and what it was promised. */
+  wanted?: WantedScope;
+  coverage?: Coverage;
+  /** Its position in the feed of the whole cluster. */
+  cursor?: string;
 }
 
 /** A replica's PSYNC. */
@@ -45,6 +64,13 @@ export interface ReplicaFacts {
   readonly lag: number;
 }
 
+export interface ReplicaProgress extends ReplicaFacts {
+  /** The offset at which its stream ends. */
+  readonly end: number;
+  /** Up to which time it has all writes of the cluster; null: that is not known, or it has only a group's. */
+  readonly cutTime: number | null;
+}
+
 /** The servers and tools that follow this node with PSYNC. */
 export interface LocalReplicas {
   /** This node is a whole cluster, at a feature level at which Sentinels can demote it. */
@@ -55,5 +81,6 @@ export interface LocalReplicas {
   /** What ROLE and INFO give as the offset of a log entry: the index itself while there is no feed. */
   offsetOf(index: number): number;
   /** Addresses of the nodes that serve the same feed. */
-  members(isSecure: boolean): readonly string[];
+  members(isSecure: boolean, ofAllGroups?: boolean): readonly string[];
+  coverage(session: { readonly id: number }, wanted: WantedScope): Coverage | ErrorReply;
 }

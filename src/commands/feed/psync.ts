@@ -60,6 +60,7 @@ function note(wishes: SyncWishes, option: string, value: string): ErrorReply | n
     wishes.wantsKeys = false;
     wishes.wantsFunctions = value === 'functions';
   } else if (option === 'rdb-only') wishes.isFileOnly = value !== '0';
+  else if (option === 'cursor') wishes.cursor = value;
   else {
     return new ErrorReply(`ERR Unrecognized REPLCONF option: ${option}`);
   }
@@ -70,7 +71,19 @@ function membersReply(replicas: LocalReplicas, session: LocalSession): Reply {
   const wishes = wishesOf(session);
   if (wishes.server === 'balsa') wishes.wasToldLone = replicas.isLoneSource;
   const mark = wishes.wasToldLone === true ? [LONE_MARK] : [];
-  return new SimpleString([...replicas.members(session.isSecure), ...mark].join(' '));
+  return new SimpleString(
+    [...replicas.members(session.isSecure, wishes.coverage?.scope === 'cluster'), ...mark].join(
+      ' ',
+    ),
+  );
+}
+
+function scopeReply(replicas: LocalReplicas, session: LocalSession, wanted: string): Reply {
+  if (wanted !== 'cluster' && wanted !== 'group' && wanted !== 'same') return SYNTAX_ERROR;
+  const coverage = replicas.coverage(session, wanted);
+  if (isError(coverage)) return coverage;
+  Object.assign(wishesOf(session), { wanted, coverage });
+  return new SimpleString(JSON.stringify(coverage));
 }
 
 export const replconf: LocalCommand = {
@@ -90,7 +103,12 @@ export const replconf: LocalCommand = {
       if (args.is(i, 'ACK') || args.is(i, 'GETACK')) return NO_REPLY;
       if (args.is(i, 'MEMBERS')) return membersReply(node.replication.replicas, session);
       const [option, value] = [args.string(i).toLowerCase(), args.string(i + 1).toLowerCase()];
-      const refusal = note(wishesOf(session), option, value);
+      if (option === 'scope') return scopeReply(node.replication.replicas, session, value);
+      const refusal = note(
+        wishesOf(session),
+        option,
+        option === 'cursor' ? args.string(i + 1) : value,
+      );
       if (refusal !== null) return refusal;
     }
     return OK;

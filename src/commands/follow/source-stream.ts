@@ -12,6 +12,7 @@ import { hasFailed, namesDeadline, withoutIdleLimit } from '../load/source-comma
 import type { LoadRequest } from '../scripting/function.ts';
 import { isAboutIndexes } from '../search/replication/changes.ts';
 import { sourceDefinition } from '../search/replication/from-source.ts';
+import { flushSlots, isFlushOfSlots } from './flush-slots.ts';
 
 /** A command of a source's replication stream. `mark`: it only counts towards the offset. */
 export type SourceItem =
@@ -29,8 +30,17 @@ export type SourceItem =
 const NOT_DATA = new ErrorReply('ERR it is not a command on data');
 const MALFORMED = new ErrorReply('ERR malformed commands of a source');
 
+/** A source also sends commands that no client can. */
+export function resolveForSource(
+  table: CommandTable,
+  args: Args,
+): ReturnType<CommandTable['resolve']> {
+  if (isAboutIndexes(args)) return table.admit(sourceDefinition);
+  return isFlushOfSlots(args) ? table.admit(flushSlots) : table.resolve(args);
+}
+
 export function readSourceItem(table: CommandTable, given: Args): SourceItem | ErrorReply {
-  const command = isAboutIndexes(given) ? table.admit(sourceDefinition) : table.resolve(given);
+  const command = resolveForSource(table, given);
   if (command instanceof LevelError) return command;
   if (isError(command)) return new ErrorReply('ERR unknown command');
   const wrong = arityError(command, given);

@@ -1,6 +1,7 @@
 import type { CommandTable } from '../../commands/command-table.ts';
 import type { HostPort, RaftAdmin } from '../../commands/local.ts';
 import type { Place } from '../../config/address.ts';
+import type { Replica } from '../../replica/replica.ts';
 import type { ErrorReply, Reply } from '../../resp/reply.ts';
 import type { Access } from '../access/access.ts';
 import type { FoundingGuard } from '../node/bootstrap/founding-guard.ts';
@@ -32,6 +33,7 @@ export interface GroupsHost extends Shared {
   readonly witnesses: {
     readonly hosted: { all(): readonly { readonly node: Node | undefined }[] };
   };
+  readonly replication: { readonly replicas: { openAhead(leader: Replica): void } };
   replyHook: SessionHost['replyHook'];
   readonly pubsub: Exchange;
   readonly status: { read(): object };

@@ -14,6 +14,16 @@ import {
 } from '../../slots/placement.ts';
 import { MAX_OWN_ADDRESSES, MAX_SERVERS } from './bounds.ts';
 import {
+  ARCHIVE_ORIGIN,
+  FEED_COVERAGE,
+  FEED_CURSOR,
+  FEED_EXPORT,
+  FEED_FACTS,
+  FEED_MARK,
+  FEED_SCOPE,
+  FOLLOW_CHECK,
+} from './feed.ts';
+import {
   GROUP_IDENTITY,
   INFO_PART,
   PART_DETAIL,
@@ -120,7 +130,12 @@ const PIECE = object(
     ),
     needs: { anyOf: [{ type: 'null' }, object({ bytes: COUNT, databases: COUNT })] },
   },
-  { shift: { type: 'number' }, timeOffset: COUNT, asks: { enum: ['time', 'decline'] } },
+  {
+    shift: { type: 'number' },
+    timeOffset: COUNT,
+    hasFeed: FLAG,
+    asks: { enum: ['time', 'decline'] },
+  },
 );
 
 const ID = { type: 'integer', minimum: 1, maximum: 2147483647 };
@@ -228,6 +243,14 @@ export const SCHEMAS: Readonly<Record<SchemaName, Schema>> = {
   partDetail: PART_DETAIL,
   searchPart: SEARCH_PART,
   infoPart: INFO_PART,
+  feedScope: FEED_SCOPE,
+  feedMark: FEED_MARK,
+  feedCursor: FEED_CURSOR,
+  feedCoverage: FEED_COVERAGE,
+  feedFacts: FEED_FACTS,
+  feedExport: FEED_EXPORT,
+  followCheck: FOLLOW_CHECK,
+  archiveOrigin: ARCHIVE_ORIGIN,
   null: { type: 'null' },
   flag: FLAG,
   count: COUNT,

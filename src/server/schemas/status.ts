@@ -111,9 +111,11 @@ const SOURCE_LINK = object(
 const FEED = object(
   {
     ...figures('offset backlogBytes fullSyncs partialSyncs refusedPartialSyncs replicaCount'),
-    replicas: list(object({ ...REMOTE, ...figures('silentSeconds lagBytes') })),
+    replicas: list(
+      object({ ...REMOTE, ...figures('silentSeconds lagBytes') }, figures('cutAgeSeconds')),
+    ),
   },
-  figures('crc'),
+  { ...figures('crc'), isNeeded: FLAG },
 );
 
 const SERVING = object(
@@ -159,7 +161,10 @@ export const NODE_STATUS: Schema = object(
     databases: list(object(fields(NUMBER, 'index keys expiring'))),
     sharding: nullable(SHARDING),
     replication: nullable(
-      object({ ...REMOTE, problem: NOTE, link: nullable(SOURCE_LINK) }, { id: NOTE }),
+      object(
+        { ...REMOTE, problem: NOTE, link: nullable(SOURCE_LINK) },
+        { id: NOTE, slots: NOTE, ...figures('cutAgeSeconds') },
+      ),
     ),
     feed: FEED,
     notReady: NOTE,

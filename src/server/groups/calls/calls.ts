@@ -116,6 +116,11 @@ export class Calls {
     return this.#client(() => this.addresses(group), { callee: group });
   }
 
+  /** The same for this node's group, which need not be sharded. */
+  ownClient(): GroupClient {
+    return this.#client(() => this.ownAddresses(), { group: this.ownGroup });
+  }
+
   #client(
     addresses: () => readonly HostPort[],
     { group, callee }: Pick<CallOptions, 'group' | 'callee'>,

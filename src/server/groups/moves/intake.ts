@@ -103,7 +103,11 @@ export class Intake {
       this.#reservations.use(piece.source, keys.length);
       done(reply);
     };
-    const append = (): void => this.#store.change({ kind: 'piece', piece }, stored, keys);
+    const append = (): void => {
+      if (message.hasFeed === true && piece.isLast && this.#store.leader === leader)
+        this.#host.replication.replicas.openAhead(leader);
+      this.#store.change({ kind: 'piece', piece }, stored, keys);
+    };
     leader.space.whenRoom(() => this.#locks.admitPiece(leader, append));
   }
 

@@ -24,6 +24,8 @@ import { Transfer, type TransferEnd, type TransferSetup } from './transfer.ts';
 
 /** If the leader dies just after a release, the batch waits until it is copied again. */
 const BATCH_BYTES = 8 * 1024 * 1024;
+/** A key counts for at least so much of a batch, so that the feed can carry all its keys. */
+const MIN_KEY_BYTES = 128;
 const MAX_QUEUED_MOVES = 1000;
 const MAX_FINISHED_MOVES = 100;
 /** Milliseconds between attempts, and for which they are repeated without any success. */
@@ -86,6 +88,11 @@ export class Moves {
   /** The newest first. */
   get isIdle(): boolean {
     return this.#queue.length === 0;
+  }
+
+  /** A batch is on its way. */
+  get isCopying(): boolean {
+    return this.#transfer !== null;
   }
 
   list(): readonly MoveFacts[] {
@@ -309,9 +316,11 @@ function measure(
   const all = keyspace.databases().flatMap((db) => (db.size > 0 ? [db.slotKeys] : []));
   const slots: SlotRange[] = [];
   let bytes = 0;
+  let count = 0;
   for (const slot of slotsOf(ranges)) {
     const more = all.reduce((sum, keys) => sum + keys.bytes(slot), 0);
-    if (slots.length > 0 && bytes + more > limit) break;
+    count += all.reduce((sum, keys) => sum + keys.count(slot), 0);
+    if (slots.length > 0 && Math.max(bytes + more, count * MIN_KEY_BYTES) > limit) break;
     bytes += more;
     slots.push({ first: slot, last: slot });
   }

@@ -156,6 +156,7 @@ export class Transfer {
     const { calls, replica, target, host } = this.#setup;
     const text = JSON.stringify({
       ...message,
+      ...(replica.keyspace.feed !== null && { hasFeed: true }),
       ...(host.settings.enableAdvanceTime &&
         host.time.offset > 0 && { timeOffset: host.time.offset }),
       piece: { ...message.piece, placement: this.#placement },

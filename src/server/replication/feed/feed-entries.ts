@@ -9,20 +9,31 @@ import type { RunningFeed } from '../../../replica/feed/feed.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { randomDigits } from '../../../world/random-digits.ts';
+import type { Groups } from '../../groups/groups.ts';
 import type { Shared } from '../../node/shared.ts';
 import { decoded } from '../../session/decoded.ts';
 
 /** After an entry of this node has failed, the next waits so long. */
 const RETRY_MS = 200;
+/** Between two entries that tell standbys the time, and between two that tell members what to retain. */
+const REPORT_MS = 1000;
+const CANCELLED = new ErrorReply('TRYAGAIN the feed was not started');
 const NO_INDEX_GIVEN = new ErrorReply('ERR the leader did not name the entry');
 
-export interface FeedHost extends Shared {}
+export interface FeedHost extends Shared {
+  readonly groups: Groups;
+}
 
 /** Gets the index of the entry. It may be called while that is applied. */
 type Opened = (index: number | ErrorReply) => void;
 
 /** The entries that this node has the leader append, one at a time: they start, keep and end the feed. */
 export class FeedEntries {
+  /** A standby is connected, which needs a PING each second. */
+  needsTimes = false;
+  /** On a leader: the offset from which all members should keep the backlog, or null for none. */
+  retains: number | null | undefined;
+  #retainedAt: number = Number.NEGATIVE_INFINITY;
   readonly #host: FeedHost;
   /** Those who wait for the entry that is under way; null: none is. */
   #sent: Opened[] | null = null;
@@ -51,9 +62,9 @@ export class FeedEntries {
     this.#waiting.push(opened);
   }
 
-  /** Nobody waits for a feed any more. */
+  /** The last replica has left. */
   cancel(): void {
-    this.#waiting = [];
+    for (const opened of this.#waiting.splice(0)) opened(CANCELLED);
   }
 
   askForAcks(): void {
@@ -69,7 +80,7 @@ export class FeedEntries {
     this.#sent = this.#waiting;
     this.#waiting = [];
     if (operation.kind === 'acks') this.#wantsAcks = false;
-    this.#host.own.run(feedArgs(operation), (reply) => this.#answered(reply));
+    this.#host.own.run(feedArgs(operation), (reply) => this.#answered(reply, operation));
   }
 
   #due(replica: Replica, hasReplicas: boolean, now: number): FeedOperation | null {
@@ -83,18 +94,30 @@ export class FeedEntries {
     const period = Math.min(replPingReplicaPeriod * 1000, ttl / 2);
     const quiet = now - this.#kept.at;
     if (hasReplicas && this.#wantsAcks) return { kind: 'acks' };
-    if (hasReplicas) return quiet >= period ? { kind: 'ping' } : null;
+    const isTimeDue =
+      this.needsTimes && Math.min(quiet, replica.clock.ageOf(feed.pingedAt)) >= REPORT_MS;
+    if (hasReplicas && (quiet >= period || isTimeDue)) return { kind: 'ping' };
+    const from = this.retains;
+    if (
+      from !== undefined &&
+      from !== (feed.neededFrom ?? null) &&
+      now - this.#retainedAt >= REPORT_MS
+    ) {
+      this.#retainedAt = now;
+      return { kind: 'retain', id: feed.id, from };
+    }
+    if (hasReplicas) return null;
     const isOver = quiet >= ttl + period || feed.cluster !== replica.clusterId;
     return isOver && replica.servesReads ? { kind: 'end', keptAt } : null;
   }
 
-  #answered(raw: Reply): void {
+  #answered(raw: Reply, { kind }: FeedOperation): void {
     const reply = decoded(raw);
     const waited = this.#sent ?? [];
     this.#sent = null;
     if (typeof reply !== 'number') this.#notBefore = this.#host.now() + RETRY_MS;
     // A follower hears of its entry before it has applied it.
-    else this.#kept.at = this.#host.now();
+    else if (kind !== 'retain') this.#kept.at = this.#host.now();
     for (const opened of waited)
       opened(typeof reply === 'number' || isError(reply) ? reply : NO_INDEX_GIVEN);
   }

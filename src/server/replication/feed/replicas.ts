@@ -1,10 +1,12 @@
 import { FOURTH_LEVEL, SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { feedArgs } from '../../../commands/feed/feed-entry.ts';
 import type {
+  Coverage,
   LocalReplicas,
-  ReplicaFacts,
+  ReplicaProgress,
   Resumption,
   SyncWishes,
+  WantedScope,
 } from '../../../commands/feed/local-replicas.ts';
 import { notNow } from '../../../commands/feed/psync.ts';
 import type { LocalFollowing } from '../../../commands/follow/local-following.ts';
@@ -13,8 +15,13 @@ import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError } from '../../../resp/reply.ts';
 import { announced } from '../../policy/announcements.ts';
 import { isLoneServer } from '../../policy/lone-server.ts';
+import { ClusterLink } from '../cluster/cluster-link.ts';
+import { coverageFor, otherNodes } from '../cluster/coverage.ts';
+import { type Exports, FeedRequests } from '../cluster/feed-requests.ts';
+import { Retention, retentionLimit } from '../cluster/retention.ts';
 import type { ExportFacts, ExportForm, ExportRun } from '../files/export-run.ts';
 import { FeedEntries, type FeedHost } from './feed-entries.ts';
+import type { LinkSetup } from './replica-connection.ts';
 import { ReplicaLink } from './replica-link.ts';
 import { SyncBackoff } from './sync-backoff.ts';
 
@@ -22,8 +29,12 @@ export const NOT_IDLE: ErrorReply = new ErrorReply(
   'ERR SYNC and PSYNC are invalid with pending output',
 );
 
+const NEEDS_PSYNC = new ErrorReply(
+  'ERR the feed of all groups needs REPLCONF capa eof and a plain PSYNC',
+);
+
 /** What replicas need of the node's RDB files. */
-interface Files {
+interface Files extends Exports {
   readonly following: LocalFollowing;
   begin(
     session: number,
@@ -45,7 +56,8 @@ export class Replicas implements LocalReplicas {
   readonly #entries: FeedEntries;
   readonly #backoff: SyncBackoff = new SyncBackoff();
   /** By session id. */
-  readonly #links: Map<number, ReplicaLink> = new Map();
+  readonly #links: Map<number, ReplicaLink | ClusterLink> = new Map();
+  readonly #retention: Retention = new Retention();
   /** Replicas were asked to acknowledge this offset. */
   #askedFor = -1;
 
@@ -53,10 +65,19 @@ export class Replicas implements LocalReplicas {
     this.#host = host;
     this.#files = files;
     this.#entries = new FeedEntries(host);
+    const requests = new FeedRequests(host, this.#entries, this.#retention, files);
+    host.groups.requests.add('FEED', 'stranger', -2, (args, done, session) =>
+      requests.receive(args, done, session),
+    );
+    host.events.closing.add(() => {
+      for (const link of this.#links.values()) if (link instanceof ClusterLink) link.closed();
+    });
     const advance = (): void => {
       if (this.#links.size === 0) return;
-      host.node.replica?.awaitCommits();
-      for (const link of this.#links.values()) link.look();
+      for (const link of this.#links.values()) {
+        if (link instanceof ReplicaLink) host.node.replica?.awaitCommits();
+        link.look();
+      }
     };
     host.events.turnEnded.add(advance);
     host.events.readsConfirmed.add(advance);
@@ -78,7 +99,7 @@ export class Replicas implements LocalReplicas {
     const connection = host.clients.get(id);
     if (connection === undefined || connection.session.pending > 0) return NOT_IDLE;
     if (replica === null) return notNow('this node has no dataset');
-    const link = new ReplicaLink({
+    const setup: LinkSetup = {
       host,
       replica,
       entries: this.#entries,
@@ -88,18 +109,23 @@ export class Replicas implements LocalReplicas {
       syncs: this.syncs,
       backoff: this.#backoff,
       beginExport: (form, done) => this.#files.begin(id, form, done),
-    });
+    };
+    const isMerged =
+      wishes.coverage?.scope === 'cluster' &&
+      (replica.keyspace.slots !== null || wishes.cursor !== undefined);
+    if (isMerged && (!wishes.takesEndMark || from.isFailover || from.isSync)) return NEEDS_PSYNC;
+    const link = isMerged ? new ClusterLink(setup) : new ReplicaLink(setup);
     connection.flush(connection.session);
     this.#links.set(id, link);
     connection.upgrade(link, 'replica');
-    if (from.isFailover) this.#takeOver(replica, link, from);
+    if (from.isFailover && link instanceof ReplicaLink) this.#takeOver(replica, link, from);
     else link.start();
     link.look();
     this.#entries.look(replica, true);
     return null;
   }
 
-  list(): readonly ReplicaFacts[] {
+  list(): readonly ReplicaProgress[] {
     const open = [...this.#links.values()].filter(({ phase }) => phase !== 'closed');
     return open.map(({ facts }) => facts);
   }
@@ -122,30 +148,62 @@ export class Replicas implements LocalReplicas {
     return index < feed.oldest ? 0 : feed.offsetAfter(index);
   }
 
-  members(isSecure: boolean): readonly string[] {
+  coverage({ id }: { readonly id: number }, wanted: WantedScope): Coverage | ErrorReply {
+    const { node, clients, groups } = this.#host;
+    if (node.replica === null) return notNow('this node has no dataset');
+    if (
+      groups.store.isAwaited ||
+      (node.replica.keyspace.slots !== null && !groups.store.hasCaughtUp)
+    )
+      return notNow('this node is catching up');
+    const address = `${this.#host.address().host}:${clients.get(id)?.socket.local.port}`;
+    return { ...coverageFor(node.replica, wanted), address };
+  }
+
+  /** Starts the feed ahead of the next entry, which brings slots from a group that has one. */
+  openAhead(leader: Replica): void {
+    if (
+      leader.keyspace.level >= FOURTH_LEVEL &&
+      this.feed === null &&
+      leader.space.refusal === null
+    )
+      leader.appender.own(feedArgs({ kind: 'open', feed: this.#entries.newIdentity(leader) }));
+  }
+
+  members(isSecure: boolean, ofAllGroups = false): readonly string[] {
     const { replica } = this.#host.node;
     if (replica === null) return [];
     const { raft, roster } = replica;
     return raft.configuration.members
       .filter(({ id }) => !roster.isWitness(id))
       .map((member) => announced(this.#host, { ...member, port: roster.portOf(member, isSecure) }))
-      .map(({ host, port }) => `${host}:${port}`);
+      .map(({ host, port }) => `${host}:${port}`)
+      .concat(ofAllGroups ? otherNodes(replica, isSecure) : []);
   }
 
   /** How many have acknowledged the effects of this entry. `asks`: the others are to be asked. */
   countWith(index: number, asks: boolean): number {
     const { replica } = this.#host.node;
-    const feed = this.#links.size === 0 ? null : this.feed;
+    const feed = this.#hasReaders ? this.feed : null;
     if (feed === null || replica === null || feed.newest < index) return 0;
     const offset = feed.offsetAfter(index);
-    const online = [...this.#links.values()].filter(({ phase }) => phase === 'online');
+    const online = this.#ownLinks.filter(({ phase }) => phase === 'online');
     const count = online.filter(({ acknowledged }) => acknowledged >= offset).length;
     if (asks && count < online.length && offset !== this.#askedFor) {
       this.#askedFor = offset;
       this.#entries.askForAcks();
     }
     if (asks) this.#entries.look(replica, true);
-    return count;
+    return count + this.#retention.countWith(offset);
+  }
+
+  get #hasReaders(): boolean {
+    return this.#links.size > 0 || this.#retention.hasReaders;
+  }
+
+  /** Those that get this group's own feed. */
+  get #ownLinks(): ReplicaLink[] {
+    return [...this.#links.values()].filter((link) => link instanceof ReplicaLink);
   }
 
   /**
@@ -175,13 +233,22 @@ export class Replicas implements LocalReplicas {
       link.tick();
       link.checkLone(this.isLoneSource);
     }
-    this.feed?.backlog.trim();
-    this.#entries.look(replica, this.#links.size > 0);
+    const { feed } = this;
+    this.#retention.update(replica.isLeader ? (feed?.state ?? null) : null, this.#host.now());
+    feed?.backlog.trim();
+    this.#entries.retains =
+      replica.servesReads && feed !== null ? this.#retention.lowest : undefined;
+    this.#entries.needsTimes = feed !== null && this.#ownLinks.some((link) => link.needsTimes);
+    this.#entries.look(replica, this.#hasReaders);
   }
 
   readonly #keepsFrom = (end: number): number => {
     let lowest = end - this.#host.settings.replBacklogSize;
-    for (const { outflow, phase } of this.#links.values())
+    const keyspace = this.#host.node.replica?.keyspace;
+    const needed = Math.min(keyspace?.feed?.neededFrom ?? end, this.#retention.lowest ?? end);
+    if (keyspace !== undefined && needed < lowest)
+      lowest = Math.max(needed, end - retentionLimit(this.#host.settings, keyspace));
+    for (const { outflow, phase } of this.#ownLinks)
       if (outflow !== null && phase !== 'closed') lowest = Math.min(lowest, outflow.offset);
     return lowest;
   };

@@ -1,17 +1,21 @@
 import type { SyncWishes } from '../../../commands/feed/local-replicas.ts';
-import { RdbEnvelope } from '../../../redis-files/rdb-writer.ts';
+import { RdbEnvelope, type RdbHead } from '../../../redis-files/rdb-writer.ts';
 import { isError } from '../../../resp/reply.ts';
 import type { Socket } from '../../../world/world.ts';
 import type { Upgraded } from '../../session/connection.ts';
-import type { ExportFacts, ExportRun } from './export-run.ts';
+import type { ExportRun } from './export-run.ts';
 
 /** No more is translated while the socket holds this much. */
 const MAX_UNSENT_BYTES: number = 1024 * 1024;
 
+/** Only a reader that wants the length first needs `rewind`. */
+export type ExportedKeys = Pick<ExportRun, 'next' | 'end' | 'ending'> &
+  Partial<Pick<ExportRun, 'rewind'>>;
+
 interface SyncSetup {
   readonly socket: Socket;
-  readonly run: ExportRun;
-  readonly facts: ExportFacts;
+  readonly run: ExportedKeys;
+  readonly facts: RdbHead;
   readonly wishes: SyncWishes;
   /** Forty random chars. */
   readonly mark: string;
@@ -63,7 +67,7 @@ export class SyncSender implements Upgraded {
         this.#measure(bytes + records.length);
         return;
       }
-      this.#setup.run.rewind();
+      this.#setup.run.rewind?.();
       this.#open(String(bytes));
     });
   }

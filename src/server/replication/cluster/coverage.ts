@@ -1,0 +1,36 @@
+import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
+import type { Coverage, WantedScope } from '../../../commands/feed/local-replicas.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import { SLOTS } from '../../../slots/key-slot.ts';
+import { ALL_SLOTS, countSlots, normalized } from '../../../slots/ranges.ts';
+import { served } from '../../../slots/state.ts';
+
+/** Of the groups that identify a cluster. */
+const MAX_IDS = 64;
+
+/** What this node can give a reader with this wish. */
+export function coverageFor({ keyspace, clusterId }: Replica, wanted: WantedScope): Coverage {
+  const { slots, formerSlots, level } = keyspace;
+  const known = (slots ?? formerSlots)?.state.groups ?? [];
+  const ids = (status: string): string[] =>
+    known.filter((one) => one.status === status).map(({ id }) => id);
+  const all = new Set([slots?.state.self ?? clusterId, ...ids('active'), ...ids('forgotten')]);
+  const groups = [...all].slice(0, MAX_IDS);
+  if (slots === null)
+    return { scope: wanted === 'group' ? 'group' : 'cluster', slots: ALL_SLOTS, groups };
+  const { ranges, self, external } = slots.state;
+  // Such a group may be one of several that were never linked.
+  const isUnlinked = countSlots(ranges) < SLOTS && ranges.every(({ group }) => group === self);
+  if (wanted === 'cluster' && level >= FOURTH_LEVEL && external === undefined && !isUnlinked)
+    return { scope: 'cluster', slots: ALL_SLOTS, groups };
+  return { scope: 'group', slots: normalized(served(slots.state)), groups };
+}
+
+/** The addresses of the other groups' nodes. */
+export function otherNodes({ keyspace: { slots } }: Replica, isSecure: boolean): string[] {
+  return (slots?.state.groups ?? [])
+    .filter(({ id, status }) => status === 'active' && id !== slots?.state.self)
+    .flatMap(({ nodes }) => nodes)
+    .map(({ host, port, tlsPort = port }) => `${host}:${isSecure ? tlsPort : port}`)
+    .sort();
+}

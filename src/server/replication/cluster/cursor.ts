@@ -1,0 +1,37 @@
+import { Malformed, readPeerJson } from '../../../base/peer-json/read.ts';
+
+/** How far one group's feed is merged. */
+export interface Place {
+  readonly group: string;
+  /** The id of its feed. */
+  readonly id: string;
+  readonly offset: number;
+  /** It serves slot 0 there, so its functions and indexes count. */
+  readonly defines: boolean;
+  /** The later offsets at which blocks end that were moved up, and are merged already. */
+  readonly moved: readonly number[];
+}
+
+/** A position in the feed of a whole cluster. Readers store its text, so later releases must read it. */
+export interface Cursor {
+  /** A random name, by which the groups recognize the reader at whichever node it connects. */
+  readonly reader: string;
+  readonly time: number;
+  /** Empty: the feed cannot be continued. */
+  readonly places: readonly Place[];
+}
+
+/** The feed cannot be continued from where its reader is. */
+export class FeedGap extends Error {
+  override readonly name = 'FeedGap';
+}
+
+export function cursorText(cursor: Cursor): string {
+  return Buffer.from(JSON.stringify(cursor), 'latin1').toString('base64url');
+}
+
+/** Null: it is malformed. */
+export function parseCursor(text: string): Cursor | null {
+  const cursor = readPeerJson<Cursor>('feedCursor', Buffer.from(text, 'base64url').latin1Slice());
+  return cursor instanceof Malformed ? null : cursor;
+}

@@ -1,0 +1,186 @@
+import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
+import type { LocalReplication } from '../../../commands/load/local-replication.ts';
+import type { RunningFeed } from '../../../replica/feed/feed.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import type { Args } from '../../../resp/args.ts';
+import { ErrorReply, isError, OK, type Reply } from '../../../resp/reply.ts';
+import { normalized, type SlotRange } from '../../../slots/ranges.ts';
+import type { Done } from '../../groups/host.ts';
+import { LEADER_CHANGED } from '../../groups/own-proposal.ts';
+import type { Session } from '../../session/session.ts';
+import type { FeedEntries, FeedHost } from '../feed/feed-entries.ts';
+import type { ExportFacts, ExportForm } from '../files/export-run.ts';
+import type { Retention } from './retention.ts';
+
+/** Of one reply. */
+export const READ_BYTES: number = 1024 * 1024;
+/** The error code that says that a position cannot be continued. */
+export const GAP = 'NOFEED';
+
+const SYNTAX = new ErrorReply('ERR unknown request or wrong arguments for RAFT.SLOTS FEED');
+const TOO_OLD = new ErrorReply(
+  'ERR it is below feature level 4. Upgrade its nodes, and check raft.max-feature-level',
+);
+const TOO_MANY = new ErrorReply('ERR too many standbys and archives follow it');
+const REPLACED = new ErrorReply('ERR its dataset is being replaced');
+const DEPOSED = new ErrorReply('ERR its leader has changed');
+const ENDED = new ErrorReply(
+  `${GAP} its feed has ended, as it does at an import or a very large write`,
+);
+const TRIMMED = new ErrorReply(
+  `${GAP} its backlog no longer has the writes. Raise repl-backlog-size`,
+);
+
+/** What a leader says with each part of its feed. */
+export interface FeedFacts {
+  readonly id: string;
+  readonly end: number;
+  readonly markedAt: number;
+  readonly applied: number;
+  /** The index of the snapshot that is being written; 0: none is. */
+  readonly snapshot: number;
+  readonly time: number;
+  /** The age in ms of its oldest write lock or released batch; null: it has neither. */
+  readonly openFor: number | null;
+  readonly isCopying: boolean;
+}
+
+/** A group's part of the first copy. */
+export interface GroupExport extends Pick<FeedFacts, 'id' | 'markedAt' | 'time'> {
+  readonly offset: number;
+  readonly version: number;
+  readonly slots: readonly SlotRange[];
+  readonly libraries: readonly string[];
+  readonly indexes: readonly string[];
+}
+
+export interface Exports extends Pick<LocalReplication, 'nextOfExport' | 'keepExport'> {
+  begin(
+    session: number,
+    form: ExportForm,
+    done: (facts: ExportFacts | ErrorReply) => void,
+  ): unknown;
+}
+
+/** RAFT.SLOTS FEED: what a leader answers the node that merges the feeds for a reader. */
+export class FeedRequests {
+  readonly #host: FeedHost;
+  readonly #entries: FeedEntries;
+  readonly #retention: Retention;
+  readonly #exports: Exports;
+
+  constructor(host: FeedHost, entries: FeedEntries, retention: Retention, exports: Exports) {
+    this.#host = host;
+    this.#entries = entries;
+    this.#retention = retention;
+    this.#exports = exports;
+  }
+
+  /** `args`: the request, the reader's name, and what the request needs. */
+  receive(args: Args, done: Done, session?: Session): void {
+    const { replica } = this.#host.node;
+    const [request, reader = '', ...rest] = args.strings();
+    if (replica?.servesReads !== true || session === undefined) done(LEADER_CHANGED);
+    else if (replica.keyspace.level < FOURTH_LEVEL) done(TOO_OLD);
+    else if (request === 'READ') done(this.#read(replica, reader, rest));
+    else if (request === 'OPEN') this.#open(replica, reader, done);
+    else if (request === 'JOIN') done(this.#join(replica, rest));
+    else if (request === 'WHOLE') done(Number(this.#wasWhole(replica, rest)));
+    else if (request === 'EXPORT')
+      this.#export(session, rest[0] === 'whole' ? 'whole' : 'redis', done);
+    else if (request === 'NEXT') this.#exports.nextOfExport(session, done);
+    else if (request === 'KEEP') done(this.#exports.keepExport(session));
+    else if (request === 'LEAVE') {
+      this.#retention.leave(reader);
+      done(OK);
+    } else done(SYNTAX);
+  }
+
+  /** Starts the feed if there is none, and answers as a read at its end. */
+  #open(replica: Replica, reader: string, done: Done): void {
+    this.#entries.open((index) => {
+      const state = this.#entries.usable(replica)?.state;
+      if (isError(index)) done(index);
+      else if (state === undefined) done(REPLACED);
+      else done(this.#read(replica, reader, [state.id, state.offset, state.offset, 0].map(String)));
+    });
+    this.#entries.look(replica, true);
+  }
+
+  /** The words are the feed's id, the acknowledged offset, where to read, and how much. */
+  #read(replica: Replica, reader: string, [id, ...numbers]: readonly string[]): Reply {
+    if (numbers.length !== 3 || !numbers.every((word) => /^\d{1,15}$/.test(word))) return SYNTAX;
+    const [offset = 0, from = 0, size = 0] = numbers.map(Number);
+    const feed = this.#entries.usable(replica);
+    if (feed === null || feed.state.id !== id) return ENDED;
+    const { backlog } = feed;
+    // The reader has got these bytes from a later leader.
+    if (from > backlog.end) return LEADER_CHANGED;
+    if (!backlog.has(from)) return TRIMMED;
+    const now = this.#host.now();
+    const until = now + 1000 * this.#host.settings.replTimeout;
+    this.#retention.update(feed.state, now);
+    if (!this.#retention.renew(reader, { offset, until })) return TOO_MANY;
+    const chunks: Buffer[] = [];
+    for (let at = from; at < Math.min(backlog.end, from + Math.min(size, READ_BYTES)); ) {
+      const chunk = backlog.read(at);
+      chunks.push(chunk);
+      at += chunk.length;
+    }
+    return [JSON.stringify(this.#facts(replica, feed)), Buffer.concat(chunks)];
+  }
+
+  #facts({ keyspace, clock, applied, snapshots }: Replica, { state }: RunningFeed): FeedFacts {
+    const time = clock.read();
+    let oldest = keyspace.slots?.state.departure?.clock ?? null;
+    for (const lock of keyspace.crossGroup.ledger.locks.values())
+      if (!lock.isShared) oldest = Math.min(oldest ?? lock.time, lock.time);
+    return {
+      id: state.id,
+      end: state.offset,
+      markedAt: state.markedAt ?? 0,
+      applied,
+      snapshot: snapshots.checkpoints.inProgress?.index ?? 0,
+      time,
+      openFor: oldest === null ? null : time - oldest,
+      isCopying: this.#host.groups.moves.isCopying,
+    };
+  }
+
+  /** Returns the feed's id, and the offset at which one of these moves has brought the first slots. */
+  #join(replica: Replica, moves: readonly string[]): Reply {
+    const state = this.#entries.usable(replica)?.state;
+    const join = state?.joins?.find(({ move }) => moves.includes(move));
+    return state === undefined || join === undefined ? null : [state.id, join.offset];
+  }
+
+  /** Whether the group was not sharded at this id and offset of its feed, which has had marks since. */
+  #wasWhole(replica: Replica, [id, offset]: readonly string[]): boolean {
+    const { id: own, wholeFrom = 0, wholeUntil = -1 } = this.#entries.usable(replica)?.state ?? {};
+    return id === own && Number(offset) >= wholeFrom && Number(offset) <= wholeUntil;
+  }
+
+  #export(session: Session, form: ExportForm, done: Done): void {
+    this.#exports.begin(session.id, form, (facts) => {
+      if (isError(facts)) done(facts);
+      else if (facts.feed === undefined) done(REPLACED);
+      else if (!facts.isComplete) done(DEPOSED);
+      else {
+        const { id, offset, markedAt = 0 } = facts.feed;
+        const { time, version, libraries, indexes = [] } = facts;
+        const slots = normalized(facts.slots);
+        const part: GroupExport = {
+          id,
+          offset,
+          markedAt,
+          time,
+          version,
+          slots,
+          libraries,
+          indexes,
+        };
+        done(JSON.stringify(part));
+      }
+    });
+  }
+}

@@ -1,0 +1,203 @@
+import { Malformed, readPeerJson } from '../../../base/peer-json/read.ts';
+import type { RdbHead } from '../../../redis-files/rdb-writer.ts';
+import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
+import { SLOTS } from '../../../slots/key-slot.ts';
+import { countSlots, normalized, rangeAt } from '../../../slots/ranges.ts';
+import type { Timer } from '../../../world/world.ts';
+import { textIn } from '../../groups/calls/own-commands.ts';
+import type { FeedHost } from '../feed/feed-entries.ts';
+import type { ExportForm } from '../files/export-run.ts';
+import type { ExportedKeys } from '../files/sync-sender.ts';
+import type { Cursor } from './cursor.ts';
+import type { GroupExport } from './feed-requests.ts';
+import { bytesIn, Leaders, type Reading, type Request } from './leaders.ts';
+
+// All in ms.
+/** The longest that writes across groups wait. The pause ends by itself, in case this node dies. */
+const PAUSE = 10_000;
+/** How long the pause is put off for snapshots that are being written, since it would outlast them. */
+const PATIENCE = 30_000;
+const QUICK_POLL = 10;
+const SLOW_POLL = 1000;
+
+const ENDED = new ErrorReply('ERR the copy was ended');
+const RESTLESS = new ErrorReply('ERR a slot move or a transaction across groups does not end');
+const MISFIT = new ErrorReply(
+  'ERR a slot move or a transaction across groups ran during the snapshots',
+);
+const UNCOVERED = new ErrorReply(
+  'ERR the groups do not serve each slot once: see balsa-admin cluster status',
+);
+
+interface CopySetup {
+  readonly host: FeedHost;
+  readonly reader: string;
+  readonly groups: readonly string[];
+  readonly form: ExportForm;
+  /** The snapshots fit, and the feed continues them from the cursor. */
+  readonly ready: (head: RdbHead, cursor: Cursor) => void;
+  /** It may follow `ready`. */
+  readonly failed: (error: ErrorReply) => void;
+}
+
+/** Gets snapshots of all groups that fit together, and hands out their keys as those of one export. */
+export class FirstCopy implements ExportedKeys {
+  ending: ErrorReply | null = null;
+  readonly #setup: CopySetup;
+  readonly #control: Leaders;
+  /** An export belongs to its connection, and holds that up. */
+  readonly #exports: Leaders;
+  /** `starting`: the exports are requested, and the pause lasts. */
+  #phase: 'waiting' | 'pausing' | 'starting' | 'running' = 'waiting';
+  #since: number;
+  #stillPolls = 0;
+  /** The last readings before the exports were requested. */
+  #before: readonly Reading[] = [];
+  readonly #parts: Map<string, GroupExport> = new Map();
+  /** The groups with keys that are still to be sent. */
+  readonly #unsent: string[];
+  #timer: Timer | null = null;
+
+  constructor(setup: CopySetup) {
+    const { host, reader, groups } = setup;
+    this.#setup = setup;
+    this.#control = new Leaders(host, reader);
+    this.#exports = new Leaders(host, reader);
+    this.#unsent = [...groups];
+    this.#since = host.now();
+    this.#poll();
+  }
+
+  next(done: (records: Buffer | number | ErrorReply) => void): void {
+    const [group] = this.#unsent;
+    const answered = (reply: Reply): void => {
+      if (isError(reply)) this.#fail(reply);
+      else if (typeof reply !== 'number') done(bytesIn(reply));
+      else {
+        this.#unsent.shift();
+        this.next(done);
+      }
+    };
+    if (group === undefined) done(0);
+    else this.#exports.ask(group, ['NEXT'], answered, true);
+  }
+
+  end(): void {
+    if (this.ending !== null) return;
+    this.ending = ENDED;
+    this.#timer?.cancel();
+    this.#resume();
+    this.#control.close();
+    this.#exports.close();
+  }
+
+  /** Ends it, and lets the groups drop the writes since their snapshots. */
+  abandon(): void {
+    for (const group of this.#setup.groups) this.#control.leave(group);
+    this.end();
+  }
+
+  #fail(error: ErrorReply): void {
+    this.abandon();
+    this.#setup.failed(error);
+  }
+
+  /** Also keeps the groups' backlogs. */
+  #poll(): void {
+    const { groups, host } = this.#setup;
+    const requests = groups.map((group, i): [string, Request] => {
+      const last = this.#before[i];
+      return [group, last === undefined ? ['OPEN'] : ['READ', last.id, last.end, last.end, 0]];
+    });
+    this.#control.read(new Map(requests), (readings) => {
+      if (isError(readings)) this.#fail(readings);
+      else this.#polled(readings, host.now() - this.#since);
+      const delay = this.#phase === 'running' ? SLOW_POLL : QUICK_POLL;
+      if (this.ending === null) this.#timer = host.world.timers.after(delay, () => this.#poll());
+    });
+  }
+
+  #polled(readings: readonly Reading[], waited: number): void {
+    const { groups } = this.#setup;
+    if (this.#phase === 'running') {
+      for (const group of this.#unsent.slice(this.#parts.size === groups.length ? 1 : 0))
+        if (this.#parts.has(group)) this.#exports.ask(group, ['KEEP'], () => {}, true);
+    } else if (this.#phase === 'starting') {
+      // A snapshot's contents are fixed from its start.
+      const hasStarted = (group: string, i: number): boolean =>
+        this.#parts.has(group) || (readings[i]?.snapshot ?? 0) >= (this.#before[i]?.applied ?? 0);
+      if (groups.every(hasStarted) || waited >= PAUSE) this.#resume();
+    } else {
+      this.#before = readings;
+      if (this.#phase === 'pausing') this.#awaitStill(waited);
+      else if (readings.some(({ openFor }) => (openFor ?? 0) >= PAUSE)) this.#fail(RESTLESS);
+      else if (waited >= PATIENCE || readings.every(({ snapshot }) => snapshot === 0)) {
+        this.#phase = 'pausing';
+        this.#since += waited;
+        this.#pause(PAUSE);
+      }
+    }
+  }
+
+  #awaitStill(waited: number): void {
+    const { groups, form } = this.#setup;
+    const isStill = this.#before.every(({ openFor, isCopying }) => openFor === null && !isCopying);
+    this.#stillPolls = isStill ? this.#stillPolls + 1 : 0;
+    // Twice, because a lock that was appended before the pause shows only once it is applied.
+    if (this.#stillPolls >= 2) {
+      this.#phase = 'starting';
+      for (const group of groups)
+        this.#exports.ask(group, ['EXPORT', form], (reply) => this.#exported(group, reply), true);
+    } else if (waited >= PAUSE) this.#fail(RESTLESS);
+  }
+
+  #pause(milliseconds: number): void {
+    for (const group of this.#setup.groups)
+      this.#control.call(group, ['PAUSE', milliseconds], () => {});
+  }
+
+  #resume(): void {
+    if (this.#phase === 'pausing' || this.#phase === 'starting') this.#pause(0);
+    this.#phase = 'running';
+  }
+
+  #exported(group: string, reply: Reply): void {
+    const part = readPeerJson<GroupExport>('feedExport', textIn(reply));
+    const before = this.#before[this.#setup.groups.indexOf(group)];
+    if (isError(reply)) this.#fail(reply);
+    else if (part instanceof Malformed)
+      this.#fail(new ErrorReply(`ERR ${part.describe('an export')}`));
+    else if (part.id !== before?.id || part.markedAt !== before.markedAt) this.#fail(MISFIT);
+    else {
+      this.#parts.set(group, { ...part, time: part.time + before.shift });
+      if (this.#parts.size === this.#setup.groups.length) this.#complete();
+    }
+  }
+
+  #complete(): void {
+    const { reader, ready } = this.#setup;
+    const parts = [...this.#parts.values()];
+    const ranges = parts.flatMap(({ slots }) => slots);
+    const first = parts.find(({ slots }) => rangeAt(slots, 0) !== undefined);
+    if (
+      first === undefined ||
+      [ranges, normalized(ranges)].some((all) => countSlots(all) !== SLOTS)
+    ) {
+      this.#fail(UNCOVERED);
+      return;
+    }
+    this.#resume();
+    const time = Math.floor(Math.max(...parts.map((part) => part.time)));
+    const version = Math.max(...parts.map((part) => part.version));
+    const places = [...this.#parts]
+      .filter(([, { slots }]) => slots.length > 0)
+      .map(([group, { id, offset }]) => ({
+        group,
+        id,
+        offset,
+        defines: id === first.id,
+        moved: [],
+      }));
+    ready({ ...first, time, version }, { reader, time, places });
+  }
+}

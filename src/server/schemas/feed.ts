@@ -1,0 +1,80 @@
+/** The JSON in and around the feed of a whole cluster. */
+import {
+  COUNT,
+  FLAG,
+  fields,
+  list,
+  NUMBER,
+  nullable,
+  object,
+  type Schema,
+  SLOT,
+  STRING,
+  tuple,
+} from './shapes.ts';
+
+const RANGES = list(object({ first: SLOT, last: SLOT }));
+const RULE = { anyOf: [object({ slot: SLOT, db: COUNT }), object({ slot: SLOT, prefix: STRING })] };
+const SCOPE = { slots: RANGES, rules: list(RULE) };
+
+export const FEED_SCOPE: Schema = object(SCOPE);
+
+export const FEED_MARK: Schema = {
+  anyOf: [
+    object({ kind: { const: 'lock' }, id: STRING }),
+    object({ kind: { const: 'commit' }, id: STRING, home: STRING }),
+    object({ kind: { const: 'decide' }, id: STRING, writers: list(STRING) }),
+    object(
+      { kind: { enum: ['release', 'take', 'return'] }, id: STRING, slots: RANGES },
+      { target: STRING, definitions: list(tuple(STRING, STRING)) },
+    ),
+    object({ kind: { const: 'scope' }, ...SCOPE }),
+    object({ kind: { const: 'rules' } }),
+    object({ kind: { const: 'slots' }, slots: RANGES }),
+  ],
+};
+
+export const FEED_CURSOR: Schema = object({
+  reader: { type: 'string', pattern: '^\\w{1,40}$' },
+  time: COUNT,
+  places: list(
+    object({ group: STRING, id: STRING, offset: COUNT, defines: FLAG, moved: list(COUNT) }),
+  ),
+});
+
+export const FEED_COVERAGE: Schema = object(
+  { scope: { enum: ['cluster', 'group'] }, slots: RANGES, groups: list(STRING) },
+  { address: STRING },
+);
+
+export const FEED_FACTS: Schema = object({
+  id: STRING,
+  ...fields(COUNT, 'end markedAt applied snapshot'),
+  time: NUMBER,
+  openFor: nullable(NUMBER),
+  isCopying: FLAG,
+});
+
+export const FEED_EXPORT: Schema = object({
+  id: STRING,
+  ...fields(COUNT, 'offset markedAt version'),
+  time: NUMBER,
+  slots: RANGES,
+  ...fields(list(STRING), 'libraries indexes'),
+});
+
+export const FOLLOW_CHECK: Schema = object({
+  ...fields(FLAG, 'isNew isLoading isShort'),
+  state: nullable(
+    object(
+      { host: STRING, port: COUNT, attempt: COUNT, halt: nullable(STRING) },
+      { generation: COUNT, head: STRING, batch: STRING },
+    ),
+  ),
+});
+
+export const ARCHIVE_ORIGIN: Schema = object({
+  scope: { enum: ['cluster', 'group'] },
+  ...fields(list(STRING), 'groups members'),
+  history: list(object({ time: COUNT, slots: RANGES })),
+});
