@@ -11,6 +11,7 @@ import { mergeDefinitions } from './definitions/merge.ts';
 import { externalEntries } from './external/entries.ts';
 import { feedEntry } from './feed/feed-entry.ts';
 import { followEntry } from './follow/follow-entry.ts';
+import { groupPartCommands } from './follow/group-part.ts';
 import { evict } from './keys/evict.ts';
 import { setDataLimits } from './limits/stored.ts';
 import { unmove } from './list/move.ts';
@@ -66,6 +67,7 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
     ...migrateSteps,
     ...loadCommands(table),
     followEntry(table),
+    ...groupPartCommands(table),
     feedEntry,
     ...userCommands(table),
     setDirectoryUser(table),

@@ -33,6 +33,8 @@ export interface Routing {
   /** By slot: the number of its group, or -1. Null: there is one group, and it takes every key. */
   readonly holders: Int16Array | null;
   readonly rules?: RuleTable | null;
+  /** The only group that gets functions and indexes, and shares them. Absent: all get them. */
+  readonly definer?: number;
 }
 
 export const ONE_GROUP: Routing = { groups: 1, holders: null };
@@ -83,10 +85,11 @@ export function* piecesOf(
     { length: routing.groups },
     (_, group) => new PieceBuilder(group, counts[group]),
   );
+  const definers = builders.filter((_, group) => group === (routing.definer ?? group));
   while (reader.next()) {
     check();
     if (reader.type === RDB_FUNCTION) {
-      for (const builder of builders) if (builder.add(reader)) yield builder.take(reader.version);
+      for (const builder of definers) if (builder.add(reader)) yield builder.take(reader.version);
       continue;
     }
     const builder = builders[groupOf(reader, routing)] as PieceBuilder;
@@ -98,7 +101,7 @@ export function* piecesOf(
 /** Every group gets all search indexes. */
 export function* catalogPieces(
   { items, isComplete }: FileCatalog,
-  { groups }: Routing,
+  { groups, definer }: Routing,
 ): Generator<RoutedPiece, void> {
   const writer = new Writer(MAX_HELD_BYTES);
   const records = isComplete ? [[COMPLETE, ''], ...items] : [...items];
@@ -107,7 +110,8 @@ export function* catalogPieces(
     for (const text of record) writer.text(text);
     if (writer.size < PIECE_BYTES && record !== records.at(-1)) continue;
     const bytes = writer.take();
-    for (let group = 0; group < groups; group++) yield { group, version: RDB_VERSION_7_0, bytes };
+    for (let group = 0; group < groups; group++)
+      if (group === (definer ?? group)) yield { group, version: RDB_VERSION_7_0, bytes };
   }
 }
 

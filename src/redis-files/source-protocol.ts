@@ -1,10 +1,14 @@
-import { LONE_MARK } from '../commands/feed/local-replicas.ts';
+import { Malformed, readPeerJson } from '../base/peer-json/read.ts';
+import { type Coverage, LONE_MARK, type WantedScope } from '../commands/feed/local-replicas.ts';
 import type { Position } from '../commands/follow/state.ts';
+import type { Args } from '../resp/args.ts';
 import { encodeCommand } from '../resp/command-encoder.ts';
 import { printable } from './problem.ts';
 
 const LF = 10;
 const MAX_LINE_BYTES = 16_384;
+/** Of a line with a balsa's slots or cursor. */
+const MAX_STATUS_BYTES: number = 1024 * 1024;
 const MARK_BYTES = 40;
 /** Valkey sends the deadlines of hash fields only to a replica of this version. Redis refuses the option. */
 const VALKEY_VERSION = '9.0.0';
@@ -28,15 +32,18 @@ export interface Greeting {
    * file too.
    */
   readonly isPortable?: boolean;
+  /** Which keys it wants of a sharded balsa. Absent: those of the group, without being told which. */
+  readonly scope?: WantedScope | undefined;
 }
 
 /** What a source says, in this order: `continues`, or the three of a file; then the stream. */
 export interface SourceEvents {
   send(bytes: Buffer): void;
   /** The nodes of its group, as `host:port`; none unless it is balsa. May throw to end the link. */
-  members?(addresses: readonly string[], isLone: boolean): void;
-  continues(id: string): void;
-  fileBegins(id: string, offset: number): void;
+  members?(addresses: readonly string[], isLone: boolean, coverage?: Coverage): void;
+  /** With a cursor, the stream is that of a whole cluster, and has cuts. */
+  continues(id: string, cursor?: string): void;
+  fileBegins(id: string, offset: number, cursor?: string): void;
   fileBytes(bytes: Buffer): void;
   /** The last `surplus` bytes that were passed do not belong to it. */
   fileEnds(surplus: number): void;
@@ -61,7 +68,8 @@ export class SourceProtocol {
   readonly #events: SourceEvents;
   #phase: 'greeting' | 'psync' | 'length' | 'file' | 'stream' = 'greeting';
   /** For each command of the greeting that is unanswered: whether it must succeed. */
-  readonly #awaited: boolean[] = [];
+  readonly #awaited: (boolean | 'scope')[] = [];
+  #coverage: Coverage | undefined;
   #line = '';
   /** What is left of a file with a length. */
   #left = 0;
@@ -76,7 +84,7 @@ export class SourceProtocol {
 
   /** The connection is open. */
   greet(): void {
-    const { user, password, host, port, skipsKeys, isPortable } = this.#greeting;
+    const { user, password, host, port, skipsKeys, isPortable, scope, position } = this.#greeting;
     const portable = isPortable === true ? ['capa', 'portable-rdb'] : [];
     const needed = [
       ...(password === '' ? [] : [['AUTH', ...(user === '' ? [] : [user]), password]]),
@@ -87,10 +95,15 @@ export class SourceProtocol {
       ['REPLCONF', 'version', VALKEY_VERSION],
       ...(host ? [['REPLCONF', 'ip-address', host]] : []),
       ...(skipsKeys === true ? [['REPLCONF', 'rdb-filter-only', '']] : []),
+      ...(scope === undefined ? [] : [['REPLCONF', 'scope', scope]]),
+      ...(position?.cursor === undefined ? [] : [['REPLCONF', 'cursor', position.cursor]]),
       // The last, so that its answer is known.
       ['REPLCONF', 'members', 'all'],
     ];
-    this.#awaited.push(...needed.map(() => true), ...wished.map(() => false));
+    this.#awaited.push(
+      ...needed.map(() => true),
+      ...wished.map(([, name]) => name === 'scope' && name),
+    );
     const all = [...needed, ...wished];
     this.#events.send(Buffer.concat(all.map((words) => encodeCommand(words))));
   }
@@ -110,7 +123,8 @@ export class SourceProtocol {
   #gather(bytes: Buffer): Buffer {
     const end = bytes.indexOf(LF);
     const length = end < 0 ? bytes.length : end + 1;
-    if (this.#line.length + length > MAX_LINE_BYTES)
+    const isLong = this.#coverage !== undefined || this.#awaited[0] === 'scope';
+    if (this.#line.length + length > (isLong ? MAX_STATUS_BYTES : MAX_LINE_BYTES))
       throw new SourceError('it is not a Redis server');
     this.#line += bytes.latin1Slice(0, length);
     if (end >= 0) {
@@ -125,10 +139,11 @@ export class SourceProtocol {
   #answered(line: string): void {
     if (this.#phase === 'psync') this.#decided(line);
     else if (this.#phase === 'length') this.#length(line);
+    else if (this.#awaited[0] === 'scope') this.#covers(line);
     else if (this.#awaited.shift() !== false && !line.startsWith('+')) throw unexpected(line);
     else if (this.#awaited.length === 0) {
       const members = line.startsWith('+') ? (line.slice(1).match(/\S+:\d+/g) ?? []) : [];
-      this.#events.members?.(members, line.endsWith(` ${LONE_MARK}`));
+      this.#events.members?.(members, line.endsWith(` ${LONE_MARK}`), this.#coverage);
       const { position } = this.#greeting;
       const from = position === null ? ['?', '-1'] : [position.id, String(position.offset + 1)];
       this.#phase = 'psync';
@@ -136,16 +151,27 @@ export class SourceProtocol {
     }
   }
 
+  /** Other servers do not know the option. A balsa that cannot answer yet must not pass for one of them. */
+  #covers(line: string): void {
+    this.#awaited.shift();
+    if (line.startsWith('-NOMASTERLINK')) throw unexpected(line);
+    if (!line.startsWith('+{')) return;
+    const coverage = readPeerJson<Coverage>('feedCoverage', line.slice(1));
+    if (coverage instanceof Malformed) throw unexpected(line);
+    this.#coverage = coverage;
+  }
+
   #decided(line: string): void {
     const { position } = this.#greeting;
-    const [, id, offset] = /^\+FULLRESYNC (\w{40}) (\d{1,15})$/.exec(line) ?? [];
-    const continued = /^\+CONTINUE(?: (\w{40}))?$/.exec(line);
+    const [, id, offset, cursor] =
+      /^\+FULLRESYNC (\w{40}) (\d{1,15})(?: ([\w-]+))?$/.exec(line) ?? [];
+    const continued = /^\+CONTINUE(?: (\w{40})(?: ([\w-]+))?)?$/.exec(line);
     if (id !== undefined) {
       this.#phase = 'length';
-      this.#events.fileBegins(id, Number(offset));
+      this.#events.fileBegins(id, Number(offset), cursor);
     } else if (continued !== null && position !== null) {
       this.#phase = 'stream';
-      this.#events.continues(continued[1] ?? position.id);
+      this.#events.continues(continued[1] ?? position.id, continued[2]);
     } else throw unexpected(line);
   }
 
@@ -180,4 +206,16 @@ function unexpected(line: string): SourceError {
 
 export function refusesLogin(error: unknown): boolean {
   return error instanceof SourceError && /^(NOAUTH|WRONGPASS|NOPERM)$/.test(error.refusal);
+}
+
+/** The time that a PING of a balsa tells, in ms since the epoch; null: it is another command. */
+export function timeIn(args: Args): number | null {
+  const text = args.count === 2 && args.is(0, 'PING') ? args.string(1) : '';
+  return /^\d{1,15}$/.test(text) ? Number(text) : null;
+}
+
+/** What the end of a cut says: where the stream is, and which request it answers. */
+export function cutIn(args: Args): { readonly cursor: string; readonly answers: number } | null {
+  if (args.count !== 4 || !args.is(0, 'REPLCONF') || !args.is(1, 'CUT')) return null;
+  return { cursor: args.string(2), answers: Number(args.string(3)) };
 }

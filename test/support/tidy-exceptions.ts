@@ -95,6 +95,7 @@ export const JSON_PARSERS: Readonly<Record<string, number>> = {
   'src/commands/external/entries.ts': 2,
   'src/commands/feed/feed-entry.ts': 1,
   'src/commands/follow/follow-entry.ts': 1,
+  'src/commands/follow/group-part.ts': 2,
   'src/commands/follow/state.ts': 1,
   'src/commands/load/staged-libraries.ts': 1,
   'src/commands/load/state.ts': 1,

@@ -1,9 +1,11 @@
 import { unreachable } from '../../base/assert.ts';
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import type { CommandTable } from '../command-table.ts';
+import type { Coverage } from '../feed/local-replicas.ts';
 import { entryExclusion } from '../load/exclusions.ts';
 import { emptyDatabases, emptyDataset, loadPiece } from '../load/load-entry.ts';
 import { loadState, setLoadState } from '../load/state.ts';
@@ -18,8 +20,17 @@ export type FollowStep =
   | { readonly kind: 'piece'; readonly number: number; readonly version: number }
   | { readonly kind: 'loaded'; readonly pieces: number; readonly position: Position }
   /** Whole commands and transactions. The source may go on under another `id`. */
-  | { readonly kind: 'stream'; readonly id: string; readonly from: number; readonly to: number }
-  | { readonly kind: 'members'; readonly members: readonly string[] }
+  | ({ readonly kind: 'stream'; readonly from: number; readonly to: number } & Pick<
+      Position,
+      'id' | 'cursor' | 'time'
+    >)
+  | {
+      readonly kind: 'members';
+      readonly members: readonly string[];
+      readonly coverage?: Coverage | undefined;
+    }
+  /** Changes nothing itself. The transaction that has it gives all groups the state of their head. */
+  | { readonly kind: 'enlist' }
   | { readonly kind: 'halt'; readonly why: string; readonly forgets: boolean }
   /** Unless it is forced, not in the middle of a load or after a halt. */
   | {
@@ -35,7 +46,7 @@ export type FollowOperation =
   | { readonly kind: 'line'; readonly line: string }
   | (FollowStep & { readonly attempt: number });
 
-interface FollowEntry {
+export interface FollowEntry {
   readonly operation: FollowOperation;
   /** The records of a piece. */
   readonly bytes: Buffer;
@@ -67,14 +78,16 @@ export function followEntry(table: CommandTable): DataCommand {
     complexity: 'That of its commands',
     syntax: 'operation bytes',
     effect: null,
-    parse(args) {
-      const operation = JSON.parse(args.string(1)) as FollowOperation;
-      if (operation.kind !== 'stream') return { operation, bytes: args.bytes(2), items: [] };
-      const items = readSourceItems(table, args.buffer.subarray(args.start(2), args.end(2)));
-      return isError(items) ? items : { operation, bytes: NO_BYTES, items };
-    },
+    parse: (args) => readFollowEntry(table, args),
     run: (context, entry) => run(context, table, entry),
   });
+}
+
+export function readFollowEntry(table: CommandTable, args: Args): FollowEntry | ErrorReply {
+  const operation = JSON.parse(args.string(1)) as FollowOperation;
+  if (operation.kind !== 'stream') return { operation, bytes: args.bytes(2), items: [] };
+  const items = readSourceItems(table, args.buffer.subarray(args.start(2), args.end(2)));
+  return isError(items) ? items : { operation, bytes: NO_BYTES, items };
 }
 
 function run(context: RunContext, table: CommandTable, entry: FollowEntry): Reply {
@@ -86,7 +99,22 @@ function run(context: RunContext, table: CommandTable, entry: FollowEntry): Repl
     noteLine(keyspace, operation.line);
     return OK;
   }
-  if (state?.attempt !== operation.attempt) return OUTDATED;
+  if (state?.head === undefined || operation.kind === 'halt')
+    return runFollowStep(context, table, state, entry);
+  // The group leaves the others, which it cannot while one of their batches is prepared.
+  const alone = { ...state, head: undefined, batch: undefined };
+  return entryExclusion(keyspace, 'following') ?? runFollowStep(context, table, alone, entry);
+}
+
+export function runFollowStep(
+  context: RunContext,
+  table: CommandTable,
+  state: FollowState | null,
+  entry: FollowEntry,
+): Reply {
+  const { keyspace } = context;
+  const { operation } = entry;
+  if (!('attempt' in operation) || state?.attempt !== operation.attempt) return OUTDATED;
   if (operation.kind === 'promote') return promote(context, state, operation);
   if (state.halt !== null) return OUTDATED;
   const changes = keyspace.asSource(() => step(context, table, state, entry));
@@ -96,8 +124,10 @@ function run(context: RunContext, table: CommandTable, entry: FollowEntry): Repl
 }
 
 /** Groups share their functions, so one of several must not drop what the others' sources have sent. */
-function dropCopy(context: RunContext): void {
-  if ((context.keyspace.slots?.state.groups.length ?? 1) > 1) emptyDatabases(context.keyspace);
+function dropCopy(context: RunContext, head: string | undefined): void {
+  const map = context.keyspace.slots?.state;
+  if (map !== undefined && map.groups.length > 1 && map.self !== head)
+    emptyDatabases(context.keyspace);
   else emptyDataset(context);
 }
 
@@ -109,9 +139,28 @@ function follow(
 ): Reply {
   const refusal = entryExclusion(keyspace, 'following');
   if (refusal !== null) return refusal;
-  if (state?.host === host && state.port === port && state.halt === null) return ALREADY;
-  const position = state?.position ?? null;
-  setFollowState(keyspace, { host, port, attempt: keyspace.index, position, halt: null });
+  const isSame = state?.host === host && state.port === port && state.halt === null;
+  const next = {
+    host,
+    port,
+    attempt: keyspace.index,
+    position: state?.position ?? null,
+    halt: null,
+  };
+  if (keyspace.level < FOURTH_LEVEL) {
+    if (isSame) return ALREADY;
+    setFollowState(keyspace, next);
+    return OK;
+  }
+  const head = state?.head && keyspace.slots?.state.self;
+  // Repeating the command widens the copy of one group to all, and makes another group the head.
+  if (isSame && state.head === head && state.coverage?.scope !== 'group') return ALREADY;
+  setFollowState(keyspace, {
+    ...next,
+    generation: (state?.generation ?? 0) + 1,
+    head,
+    batch: state?.batch,
+  });
   return OK;
 }
 
@@ -123,7 +172,7 @@ function promote(
   const { keyspace } = context;
   if (!isForced && (keyspace.isImporting || state.halt !== null)) return OUTDATED;
   // Half a load is never served.
-  if (keyspace.isImporting) keyspace.asSource(() => dropCopy(context));
+  if (keyspace.isImporting) keyspace.asSource(() => dropCopy(context, state.head));
   if (dropsEmptied === true) keyspace.deleteEmptiedHashes();
   setLoadState(keyspace, null);
   setFollowState(keyspace, null);
@@ -135,14 +184,14 @@ function promote(
 function step(
   context: RunContext,
   table: CommandTable,
-  { position }: FollowState,
+  { position, head }: FollowState,
   { operation, bytes, items }: FollowEntry,
 ): Partial<FollowState> | null {
   const { keyspace } = context;
   const load = loadState(keyspace);
   switch (operation.kind) {
     case 'begin':
-      dropCopy(context);
+      dropCopy(context, head);
       setLoadState(keyspace, { id: LOAD_ID, next: 0, founder: 0 });
       return { position: null };
     case 'piece': {
@@ -160,10 +209,13 @@ function step(
       if (position?.offset !== operation.from) return null;
       const db = runSourceItems(context, items, position.db);
       if (typeof db === 'string') return { halt: db, position: null };
-      return { position: { id: operation.id, offset: operation.to, db } };
+      const { id, to: offset, cursor, time = position.time } = operation;
+      return { position: { id, offset, db, cursor, time } };
     }
     case 'members':
-      return { members: operation.members };
+      return { members: operation.members, coverage: operation.coverage };
+    case 'enlist':
+      return {};
     case 'halt':
       return { halt: operation.why, position: operation.forgets ? null : position };
     case 'follow':

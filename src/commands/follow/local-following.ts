@@ -21,6 +21,8 @@ export interface LocalFollowing {
   memberAt(address: { readonly host: string; readonly port: number }): OwnNode | null;
   /** REPLICAOF NO ONE. */
   promote(isForced: boolean, done: (reply: Reply) => void): void;
+  /** REPLICAOF for all groups of a sharded cluster. */
+  changeAll(source: NewSource, isForced: boolean, done: (reply: Reply) => void): void;
   /** The source has stopped its writes at this place, and asks to be the replica from now on. */
   takeOver(
     place: { readonly id: string; readonly offset: number },

@@ -5,6 +5,7 @@ import { IMPORT_KEYS } from '../external/entries.ts';
 import { LOAD_STEP } from '../load/load-entry.ts';
 import { loadingRefusal } from '../load/state.ts';
 import { EXEC_WRITE, type ExecRequest } from '../transactions/exec.ts';
+import { isPartForSource } from './source-parts.ts';
 import { READ_ONLY } from './state.ts';
 
 /** The internal commands that change keys. The others keep users and settings, or run scripts. */
@@ -22,6 +23,7 @@ export function entryRefusal(
   command: DataCommand,
   request: unknown,
 ): ErrorReply | null {
+  if (isPartForSource(command.name, request)) return null;
   const loading = keyspace.isImporting ? loadingRefusal(command, keyspace.replaced.areKept) : null;
   if (loading !== null || !keyspace.isFollowing) return loading;
   return writes(command, request) ? READ_ONLY : null;

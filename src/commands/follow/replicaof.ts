@@ -61,6 +61,18 @@ function runReplicaOf(context: LocalContext, args: Args): Reply | Deferred {
   );
 }
 
+/** On the standalone port of a cluster with several groups. */
+export function runForAllGroups(context: LocalContext, args: Args): Reply | Postponed {
+  const source = parseSource(args);
+  if (isError(source)) return source;
+  const isForced = args.count === 4;
+  const { following } = context.node.replication;
+  return (
+    ownNodeReply(context, source) ??
+    new Postponed((done) => following.changeAll(source, isForced, done))
+  );
+}
+
 /** A refusal must abort the transaction, or a Sentinel's CLIENT KILL behind it would run at every try. */
 function cannotQueue({ node }: LocalContext, args: Args): ErrorReply | null {
   const source = parseSource(args);

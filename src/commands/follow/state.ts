@@ -1,5 +1,6 @@
 import { FOLLOW_STATE_KEY, type Keyspace } from '../../keyspace/keyspace.ts';
 import { ErrorReply } from '../../resp/reply.ts';
+import type { Coverage } from '../feed/local-replicas.ts';
 
 /** How far into a source's replication stream the dataset is. */
 export interface Position {
@@ -8,6 +9,10 @@ export interface Position {
   readonly offset: number;
   /** The database that the stream has selected there. */
   readonly db: number;
+  /** In the feed of a whole cluster: the text with which that continues. */
+  readonly cursor?: string | undefined;
+  /** The last time that the source has told, in ms since the epoch. From level 4 on. */
+  readonly time?: number | undefined;
 }
 
 /** The Redis that a cluster follows. It is a key of `keyspace.programs`, so snapshots have it. */
@@ -22,6 +27,16 @@ export interface FollowState {
   readonly halt: string | null;
   /** The nodes of a source that is a balsa group, as `host:port`: they stand in for its address. */
   readonly members?: readonly string[];
+  // The rest exists from level 4 on.
+  /** Which keys a balsa source has offered. */
+  readonly coverage?: Coverage | undefined;
+  /** Rises with each REPLICAOF, so that the groups of a standby obey the last one. */
+  readonly generation?: number;
+  /** If all groups follow together: the one that has the link, and the last batch that it has committed. */
+  readonly head?: string | undefined;
+  readonly batch?: string | undefined;
+  /** They do so whatever the source is. Otherwise only if it is a whole balsa cluster. */
+  readonly isForAll?: boolean;
 }
 
 export const READ_ONLY: ErrorReply = new ErrorReply(

@@ -1,3 +1,4 @@
+import { PART_READ } from '../../commands/cross-group/format.ts';
 import type { LocalFollowing } from '../../commands/follow/local-following.ts';
 import { loadingRefusal } from '../../commands/load/state.ts';
 import type { Settings } from '../../config/settings.ts';
@@ -21,13 +22,15 @@ export interface FollowingGate extends Pick<LocalFollowing, 'linkState'> {
 export function routeOfCopy(
   following: FollowingGate,
   replica: Replica,
-  { command }: Task,
+  { command, args }: Task,
   settings: Settings,
 ): Route | null {
   // No write may be accepted ahead of the entry for `replicaof`, which would delete it.
   if (following.configured.isPending) following.configured.look(replica);
   if (settings.replicaServeStaleData || !replica.keyspace.isFollowing) return null;
   if (following.linkState === 'connected' || command.kind === 'local') return null;
+  // A ping has no steps, and comes ahead of the transactions that bring the source's data.
+  if (command.name === PART_READ && args.count === -command.arity) return null;
   const readsData = !command.flags.includes('write') && loadingRefusal(command) !== null;
   return readsData ? MASTER_DOWN : null;
 }

@@ -4,6 +4,7 @@ import { runAs } from '../../commands/acl/internal-users.ts';
 import { Budget, Overspent, readBytesFor } from '../../commands/budget.ts';
 import type { DataCommand, RunContext, ScriptNode, Stopwatch } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
+import { isPing } from '../../commands/cross-group/format.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { loadingRefusal } from '../../commands/load/state.ts';
 import { StepContext } from '../../commands/step.ts';
@@ -98,9 +99,11 @@ export class ReadRunner {
     const context = this.#context;
     const { keyspace } = context;
     if (db >= keyspace.count) return DATABASE_OUT_OF_RANGE;
-    const refusal = keyspace.isImporting
-      ? loadingRefusal(command, keyspace.replaced.areKept)
-      : null;
+    // The groups of a standby load by transactions, which begin with a ping.
+    const refusal =
+      keyspace.isImporting && !(keyspace.isFollowing && isPing(command.name, request))
+        ? loadingRefusal(command, keyspace.replaced.areKept)
+        : null;
     if (refusal !== null) return refusal;
     context.db = keyspace.database(db);
     context.now = laterOf(time, keyspace.clock);

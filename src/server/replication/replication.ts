@@ -17,8 +17,8 @@ import { fitsBesideData, whyTooLarge } from './files/capacity.ts';
 import { type ExportFacts, type ExportForm, ExportRun } from './files/export-run.ts';
 import { FoundingLoad, type FoundingLoadHost } from './files/founding-load.ts';
 import { SyncSender } from './files/sync-sender.ts';
+import type { FollowHost } from './follow/follow-host.ts';
 import { Following } from './follow/following.ts';
-import type { FollowHost } from './follow/source-link.ts';
 
 /** Each export keeps the disk from freeing what has changed, and holds a copy of one value. */
 const MAX_EXPORTS = 4;

@@ -1,4 +1,7 @@
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { LocalCommand } from '../../commands/command.ts';
+import { wishesOf } from '../../commands/feed/psync.ts';
+import type { LocalSession } from '../../commands/local.ts';
 import { sharesMainPort } from '../../config/address.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Shared } from '../node/shared.ts';
@@ -9,8 +12,14 @@ const OF_ONE_GROUP: ReadonlySet<string> = new Set(['replicaof', 'slaveof', 'sync
 export function oneGroupRefusal(
   { node, settings }: Shared,
   { name }: LocalCommand,
+  session: LocalSession,
 ): ErrorReply | null {
   if (!OF_ONE_GROUP.has(name) || node.replica?.keyspace.slots?.servesAll !== false) return null;
+  const { level, slots } = node.replica.keyspace;
+  const coversAll = name.endsWith('sync')
+    ? name === 'psync' && wishesOf(session).coverage?.scope === 'cluster'
+    : level >= FOURTH_LEVEL && slots.state.external === undefined;
+  if (coversAll) return null;
   // A group's replicas cannot send CLIENT CAPA, and may have no other port.
   if (name === 'psync' && sharesMainPort(settings)) return null;
   return new ErrorReply(

@@ -1,5 +1,6 @@
 import type { LocalCommand } from '../../commands/command.ts';
 import type { LocalFollowing } from '../../commands/follow/local-following.ts';
+import { runForAllGroups } from '../../commands/follow/replicaof.ts';
 import { Postponed } from '../../commands/local.ts';
 import { ErrorReply, isError, OK } from '../../resp/reply.ts';
 import { NO_LEADER } from '../errors.ts';
@@ -34,6 +35,7 @@ export class Promotion {
   /** The command as the standalone port runs it; undefined: as it is. */
   variantOf(command: LocalCommand): LocalCommand['run'] | undefined {
     if (command.name !== 'replicaof' && command.name !== 'slaveof') return undefined;
+    if (this.#host.node.replica?.keyspace.slots?.servesAll === false) return runForAllGroups;
     return (context, args) => {
       const reply = command.run(context, args);
       const id = this.#host.node.replica?.leader;

@@ -50,7 +50,7 @@ export class StandalonePort implements PortHandler {
     this.#services = new LocalServices(host, main.table, view, (command, context, args) => {
       if (context.session === this.#absent)
         return effects.around(command, args, () => command.run(context, args));
-      const refusal = oneGroupRefusal(host, command);
+      const refusal = oneGroupRefusal(host, command, context.session);
       if (refusal !== null) return refusal;
       const run = spread.variantOf(command) ?? promotion.variantOf(command) ?? command.run;
       // The arguments may be needed after their buffer is reused.

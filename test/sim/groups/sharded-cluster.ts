@@ -9,9 +9,11 @@ export class ShardedCluster {
   readonly simulation: Simulation;
   readonly groups: SimCluster[] = [];
   readonly #options: readonly string[];
-  #count = 0;
+  #count: number;
 
-  constructor(simulation: Simulation, options: readonly string[] = []) {
+  /** `first`: how many machines other clusters of the simulation may have. */
+  constructor(simulation: Simulation, options: readonly string[] = [], first = 0) {
+    this.#count = first;
     this.simulation = simulation;
     this.#options = ['--cluster-enabled', 'yes', ...options];
   }

@@ -23,9 +23,10 @@ import { type Counters, Job, type JobParts, persist } from './job.ts';
 import { Pipeline } from './pipeline.ts';
 import { isPlain, Reach } from './reach.ts';
 import { Resolver } from './resolver.ts';
+import type { Result } from './result.ts';
 import { Signals } from './signals.ts';
 import { type Cluster, Transaction } from './transaction.ts';
-import { operation, type Word } from './work.ts';
+import { operation, type Steps, type Word } from './work.ts';
 
 export interface CoordinatorParts {
   readonly store: SlotStore;
@@ -205,12 +206,17 @@ export class Coordinator implements Cluster, Destination {
       { ...operation(this.table, 0, check), isForAll: true, isCheck: true },
       { ...operation(this.table, 0, write), isForAll: true },
     ];
+    this.transact((transaction) => transaction.run({ operations }), done);
+  }
+
+  /** Repeats an attempt of this node's own until it ends. `done` gets OK or an error. */
+  transact(attempt: (transaction: Transaction) => Steps<Result>, done: Done): void {
     const transaction = new Transaction(this, 0);
     transaction.isOrdered = true;
     persist(
       this.#parts,
       'node',
-      () => transaction.run({ operations }),
+      () => attempt(transaction),
       (result) => {
         if ('error' in result) done(result.error);
         else done(('replies' in result && result.replies.find(isError)) || OK);

@@ -2,14 +2,22 @@ import { FOURTH_LEVEL, SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { DataCommand, LocalCommand } from '../../../commands/command.ts';
 import { awaitChange } from '../../../commands/cross-group/await-change.ts';
-import { answer, isPart, OUTCOME, type PartRequest } from '../../../commands/cross-group/format.ts';
+import {
+  answer,
+  isPart,
+  OUTCOME,
+  type PartRequest,
+  refusedWith,
+} from '../../../commands/cross-group/format.ts';
 import type { OutcomeRequest } from '../../../commands/cross-group/outcome.ts';
 import { claimOf, slotsOfPart } from '../../../commands/cross-group/part-reader.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
+import { FOLLOW_ENTRY } from '../../../commands/follow/follow-entry.ts';
+import { isPartForSource } from '../../../commands/follow/source-parts.ts';
 import { LOAD_STEP } from '../../../commands/load/load-entry.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
-import { isError, type Reply } from '../../../resp/reply.ts';
+import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { type Lock, touches } from '../../../slots/commit/ledger.ts';
 import { type Claim, LockTable } from '../../../slots/commit/lock-table.ts';
 import { type Timing, timeOfPart } from '../../../slots/commit/time.ts';
@@ -23,6 +31,9 @@ import { isPlain, Reach } from './reach.ts';
 
 /** Of `raft.proxy-response-timeout`: a proxied command must be refused before its node gives it up. */
 const WAIT_SHARE = 0.8;
+const TOO_OLD_TO_FOLLOW = new ErrorReply(
+  'ERR a group is below feature level 4. Upgrade its nodes, and check raft.max-feature-level',
+);
 
 interface Request extends Claim {
   /** Of the transaction, whose own lock is not in its way. */
@@ -132,6 +143,8 @@ export class LockQueue {
     if (isOfProtocol(command) && keyspace.level <= SECOND_LEVEL) return refuse(LEVEL_TOO_LOW);
     if (isError(parsed)) return null;
     const part = isPart(command.name) ? (parsed as PartRequest) : null;
+    if (keyspace.level < FOURTH_LEVEL && isPartForSource(command.name, parsed))
+      return refuse(refusedWith(TOO_OLD_TO_FOLLOW));
     // Members of release 0.3 could not read its entry. Its coordinator notices the level, and tries again.
     if (part?.head.timing !== undefined && keyspace.level < FOURTH_LEVEL)
       return refuse(answer('fenced', { reason: 'error' }));
@@ -243,8 +256,12 @@ export class LockQueue {
     }
   }
 
-  /** The start of an import. On the main port also a flush, or a script that may use undeclared keys. */
+  /**
+   * The start of an import, or a new source for a standby. On the main port also a flush, or a script that
+   * may use undeclared keys.
+   */
   #mayUseAnySlot({ keyspace }: Replica, { command, args, slot }: Arriving): boolean {
+    if (command.name === FOLLOW_ENTRY) return keyspace.isFollowing;
     if (command.kind === 'local' || isPlain(command)) return false;
     if (command.name === LOAD_STEP) return args.is(1, 'BEGIN');
     if (slot < 0) return this.#reach.exceeds(keyspace, command, args, slot);

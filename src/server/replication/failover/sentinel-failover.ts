@@ -14,8 +14,8 @@ import { LOADING } from '../../errors.ts';
 import { isLoneServer } from '../../policy/lone-server.ts';
 import type { Replicas } from '../feed/replicas.ts';
 import { appendRefusal, proposeFollowEntry, proposePromotion } from '../follow/cut-over.ts';
+import type { FollowHost } from '../follow/follow-host.ts';
 import type { Following } from '../follow/following.ts';
-import type { FollowHost } from '../follow/source-link.ts';
 import {
   controlOfCluster,
   controlOfPrimary,

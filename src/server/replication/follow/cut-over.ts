@@ -11,13 +11,14 @@ import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp/reply.ts';
 import type { Address } from '../../../world/world.ts';
 import { LEADER_CHANGED, OwnProposal } from '../../groups/own-proposal.ts';
-import type { FollowHost } from './source-link.ts';
+import { FORCE_HINT, promoteAll } from './all-groups/roles.ts';
+import type { FollowHost } from './follow-host.ts';
+import type { SourceLink } from './source-link.ts';
 import { leaderNamedIn } from './stand-ins.ts';
 
 /** How long the cluster may take to catch up, and of that how long the source may take to answer. */
 const CATCH_UP_MS = 5000;
 const ANSWER_MS = 2000;
-const FORCE_HINT = 'REPLICAOF NO ONE FORCE takes writes all the same';
 
 type Done = (reply: Reply) => void;
 
@@ -33,7 +34,8 @@ export function proposePromotion(
   how: { readonly attempt: number; readonly isForced: boolean },
   done: Done,
 ): void {
-  proposeFollowEntry(host, replica, { kind: 'promote', ...how }, done);
+  if (followState(replica.keyspace)?.head !== undefined) promoteAll(host, how.isForced, done);
+  else proposeFollowEntry(host, replica, { kind: 'promote', ...how }, done);
 }
 
 /** Why this node cannot append an entry of its own now; null: it can. */
@@ -67,6 +69,8 @@ export class CutOver {
   readonly #startedAt: number;
   #connection: Connection | null = null;
   #goal: Goal | null = null;
+  /** With the feed of a whole cluster: the link that has asked for a cut, and whether that is applied. */
+  #cut: { readonly link: SourceLink; isApplied(): boolean } | null = null;
 
   constructor(
     host: FollowHost,
@@ -84,17 +88,21 @@ export class CutOver {
     else this.#ask(address, true);
   }
 
-  /** `isIdle`: all that has arrived from the source is applied. */
-  look(isIdle: boolean): void {
+  look(link: SourceLink | null): void {
     if (this.isOver) return;
+    const isIdle = link?.isIdle ?? true;
     const waited = this.#host.now() - this.#startedAt;
     if (waited >= ANSWER_MS) this.#goal ??= 'unreachable';
     const goal = this.#goal;
     const position = followState(this.#replica.keyspace)?.position;
     const place = position ? `at offset ${position.offset}` : 'before its data had arrived';
+    const hasCuts = position?.cursor !== undefined;
+    if (hasCuts && link?.state === 'connected' && this.#cut?.link !== link)
+      this.#cut = { link, isApplied: link.requestCut() };
     if (goal === null) return;
     const isSame = goal !== 'unreachable' && goal.id === position?.id;
-    if (goal === 'unreachable' && isIdle)
+    if (this.#cut?.isApplied() === true) this.#promote(null);
+    else if (goal === 'unreachable' && isIdle)
       this.#promote(`${place}, and it cannot be asked for later writes`);
     else if (isSame && position.offset >= goal.offset)
       this.#promote(
@@ -103,6 +111,10 @@ export class CutOver {
           : null,
       );
     else if (waited < CATCH_UP_MS) return;
+    else if (hasCuts)
+      this.#refuse(
+        'no cut with all its writes has arrived: this cluster lags, or one of its groups is down',
+      );
     else if (isSame) this.#refuse(`still behind: ${place}, and the source is at ${goal.offset}`);
     else this.#refuse("the source's present data has not been copied yet");
   }

@@ -1,13 +1,21 @@
-import type { LocalFollowing, OwnNode } from '../../../commands/follow/local-following.ts';
+import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
+import type { Coverage } from '../../../commands/feed/local-replicas.ts';
+import type {
+  LocalFollowing,
+  NewSource,
+  OwnNode,
+} from '../../../commands/follow/local-following.ts';
 import { type FollowState, followState, sourceName } from '../../../commands/follow/state.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp/reply.ts';
 import type { Address } from '../../../world/world.ts';
 import { LEADER_CHANGED } from '../../groups/own-proposal.ts';
+import { askHead, followAll, promoteAll } from './all-groups/roles.ts';
 import { ConfiguredSource } from './configured-source.ts';
 import { CutOver, proposePromotion } from './cut-over.ts';
+import type { FollowHost } from './follow-host.ts';
 import { memberAt } from './own-nodes.ts';
-import { type FollowHost, SourceLink, spoolPaths } from './source-link.ts';
+import { SourceLink, spoolPaths } from './source-link.ts';
 import { addressesOf } from './stand-ins.ts';
 
 const RETRY_MS = 1000;
@@ -15,9 +23,14 @@ const RETRY_MS = 1000;
 const MAX_RETRY_MS = 300_000;
 /** The first such pause if disk space was missing. It ends as soon as the space is there. */
 const NO_ROOM_RETRY_MS = 60_000;
+/** A group without a link counts as connected for so long after the head has committed a batch. */
+const BATCH_LIFETIME_MS = 5000;
 const MAX_TOLD = 100;
 
 const BUSY = new ErrorReply('TRYAGAIN another REPLICAOF NO ONE is waiting');
+const SEVERAL_GROUPS = new ErrorReply(
+  'ERR the source would become the replica of only one group. Stop its writers, and send REPLICAOF NO ONE',
+);
 const NOT_THERE = new ErrorReply(
   "ERR PSYNC FAILOVER needs a leader that is at the source's id and offset",
 );
@@ -48,6 +61,10 @@ export class Following implements LocalFollowing {
   /** The problems that were logged since a link last worked. */
   readonly #told: Set<string> = new Set();
   #hasCleaned = false;
+  /** What the last link was offered, since the state has no place for it below level 4. */
+  #coverage: Coverage | undefined;
+  /** In a group whose head has the link: the last batch, and when this node has seen it. */
+  #batch: { readonly id: string | undefined; readonly at: number } | null = null;
 
   constructor(host: FollowHost) {
     this.#host = host;
@@ -61,6 +78,7 @@ export class Following implements LocalFollowing {
       if (!this.#hasCleaned && this.#link === null) this.#clean(replica);
       look(replica);
     });
+    host.groups.requests.add('PROMOTE', 'group', 1, (_args, done) => this.promote(false, done));
     host.events.closing.add(() => this.#close());
   }
 
@@ -69,16 +87,19 @@ export class Following implements LocalFollowing {
   }
 
   get linkState(): LocalFollowing['linkState'] {
-    return this.#link?.state ?? 'connect';
+    if (this.#batch === null) return this.#link?.state ?? 'connect';
+    if (this.#host.now() - this.#batch.at > BATCH_LIFETIME_MS) return 'connect';
+    const keyspace = this.#host.node.replica?.keyspace;
+    return keyspace !== undefined && followState(keyspace)?.position ? 'connected' : 'sync';
   }
 
   get shortage(): string {
-    return this.#link?.shortage ?? '';
+    return this.#link?.obstacle ?? '';
   }
 
   /** When the source was last heard of; null without a link. */
   get heardAt(): number | null {
-    return this.linkState === 'connect' ? null : (this.#link?.heardAt ?? null);
+    return this.linkState === 'connect' ? null : (this.#link?.heardAt ?? this.#batch?.at ?? null);
   }
 
   memberAt(address: Address): OwnNode | null {
@@ -99,17 +120,38 @@ export class Following implements LocalFollowing {
         `Forced to stop following ${sourceName(state)}: its writes may be missing`,
       );
       proposePromotion(this.#host, replica, { attempt: state.attempt, isForced }, done);
-    } else if (this.#cutOver?.isOver === false) done(BUSY);
+    } else if (!isHead(replica, state)) this.#promoteThrough(state.head ?? '', done);
+    else if (this.#cutOver?.isOver === false) done(BUSY);
     else {
       const asked = this.linkState === 'connected' ? this.#link?.address : undefined;
       this.#cutOver = new CutOver(this.#host, replica, { state, address: asked ?? state }, done);
     }
   }
 
+  changeAll(source: NewSource, isForced: boolean, done: Done): void {
+    const keyspace = this.#host.node.replica?.keyspace;
+    const head = keyspace === undefined ? undefined : followState(keyspace)?.head;
+    if (source !== null) followAll(this.#host, source, done);
+    else if (head === undefined || isForced) promoteAll(this.#host, isForced, done);
+    else this.#promoteThrough(head, done);
+  }
+
+  /** The head may have left the others, and then promotes only itself. */
+  #promoteThrough(head: string, done: Done): void {
+    askHead(this.#host, head, (reply) => {
+      if (isError(reply)) done(reply);
+      else promoteAll(this.#host, false, (own) => done(isError(own) ? own : reply));
+    });
+  }
+
   takeOver({ id, offset }: { readonly id: string; readonly offset: number }, done: Done): void {
     const { node, logger } = this.#host;
     const { replica } = node;
     const state = replica === null ? null : followState(replica.keyspace);
+    if (state?.head !== undefined) {
+      done(SEVERAL_GROUPS);
+      return;
+    }
     if (replica === null || state?.position?.id !== id || state.position.offset !== offset) {
       done(NOT_THERE);
       return;
@@ -123,7 +165,8 @@ export class Following implements LocalFollowing {
 
   #look(replica: Replica): void {
     const state = followState(replica.keyspace);
-    const isWanted = state !== null && state.halt === null && replica.servesReads;
+    const isWanted = state?.halt === null && replica.servesReads && isHead(replica, state);
+    this.#noteBatch(replica, state);
     const link = this.#link;
     if (!isWanted || link?.attempt !== state.attempt || link.term !== replica.raft.term)
       this.#close();
@@ -134,8 +177,17 @@ export class Following implements LocalFollowing {
       this.#host.logger.warning(`Following ${sourceName(state)} has halted: ${state.halt}`);
     }
     this.#halt = state?.halt ?? null;
-    this.#cutOver?.look(this.#link?.isIdle ?? true);
+    this.#cutOver?.look(this.#link);
     if (this.#cutOver?.isOver === true) this.#cutOver = null;
+  }
+
+  #noteBatch(replica: Replica, state: FollowState | null): void {
+    if (state?.halt !== null || isHead(replica, state)) this.#batch = null;
+    else if (state.batch !== this.#batch?.id) {
+      this.#batch = { id: state.batch, at: this.#host.now() };
+      this.problem = '';
+      this.upAt = this.#batch.at;
+    }
   }
 
   #follow(replica: Replica, state: FollowState): void {
@@ -145,13 +197,19 @@ export class Following implements LocalFollowing {
       this.#retry = { attempt: state.attempt, at: now, pause: RETRY_MS };
       this.problem = '';
       this.#failures = 0;
+      this.#coverage = undefined;
     }
     if (link === null) {
       if (now < this.#retry.at && this.#hasRoom?.() !== true) return;
       const addresses = addressesOf(state);
       const { host, port } = addresses[this.#failures % addresses.length] ?? state;
       this.#hasRoom = null;
-      this.#link = new SourceLink(this.#host, replica, state, { host, port });
+      this.#link = new SourceLink(
+        this.#host,
+        replica,
+        { coverage: this.#coverage, ...state },
+        { host, port },
+      );
       return;
     }
     link.look(state);
@@ -160,6 +218,7 @@ export class Following implements LocalFollowing {
         this.#host.logger.notice(`The link to the source ${sourceName(link.address)} is up`);
       this.problem = '';
       this.upAt = now;
+      if (replica.keyspace.level < FOURTH_LEVEL) this.#coverage = link.coverage;
     }
     if (link.failure === null || !link.isIdle) return;
     const isRepeated = this.problem !== '' && !link.hasWastedFile && this.#told.has(link.failure);
@@ -211,4 +270,9 @@ export class Following implements LocalFollowing {
       if (files.exists(path)) files.remove(path);
     }
   }
+}
+
+/** Whether this group has the link, and not another that it follows together with. */
+function isHead({ keyspace }: Replica, { head }: FollowState): boolean {
+  return head === undefined || head === keyspace.slots?.state.self;
 }

@@ -3,7 +3,7 @@ import type { Position } from '../../../commands/follow/state.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { Import } from '../../../redis-files/import.ts';
 import { InputFile } from '../../../redis-files/input.ts';
-import { routingOf } from '../../../redis-files/pieces.ts';
+import type { Routing } from '../../../redis-files/pieces.ts';
 import { FileProblem } from '../../../redis-files/problem.ts';
 import type { Shared } from '../../node/shared.ts';
 import { whyTooLarge } from '../files/capacity.ts';
@@ -14,6 +14,8 @@ const MAX_WARNINGS = 20;
 export interface Proposed {
   readonly step: FollowStep;
   readonly bytes?: Buffer;
+  /** Of a piece: the number of the group whose keys it has. */
+  readonly group?: number;
 }
 
 /** A source's RDB file that has arrived, and the place in its stream that it stands for. */
@@ -21,6 +23,8 @@ export interface Received {
   readonly path: string;
   readonly id: string;
   readonly offset: number;
+  readonly cursor: string | undefined;
+  readonly routing: Routing;
   /** Where the dataset is now. */
   readonly before: Position | null;
   /** That position is from before the last REPLICAOF, so other data is to be expected. */
@@ -36,14 +40,14 @@ export interface Received {
 export function* fullSync(
   { world, settings, logger, config }: Pick<Shared, 'world' | 'settings' | 'logger' | 'config'>,
   keyspace: Keyspace,
-  { path, id, offset, before, isNewSource, admit }: Received,
+  { path, id, offset, cursor, routing, before, isNewSource, admit }: Received,
 ): Generator<Proposed | null, void> {
   const file = new InputFile(world.files, path);
   try {
     let warnings = 0;
     const overlap = before !== null && before.id !== id ? new Overlap(keyspace) : null;
     const source = new Import([file], {
-      routing: routingOf(keyspace.slots),
+      routing,
       databases: keyspace.count,
       level: keyspace.level,
       now: -1,
@@ -76,14 +80,14 @@ export function* fullSync(
       yield { step: { kind: 'halt', why, forgets: true } };
       return;
     }
-    admit(sizes.reduce((sum, { bytes }) => sum + bytes, 0));
+    admit(sizes[routing.definer ?? 0]?.bytes ?? 0);
     logger.notice(`Replacing the dataset with the source's ${keys} keys`);
     yield { step: { kind: 'begin' } };
     let pieces = 0;
-    for (const { version, bytes } of source.pieces()) {
-      yield { step: { kind: 'piece', number: pieces++, version }, bytes };
+    for (const { version, bytes, group } of source.pieces()) {
+      yield { step: { kind: 'piece', number: pieces++, version }, bytes, group };
     }
-    yield { step: { kind: 'loaded', pieces, position: { id, offset, db: streamDb } } };
+    yield { step: { kind: 'loaded', pieces, position: { id, offset, db: streamDb, cursor } } };
   } finally {
     file.close();
   }

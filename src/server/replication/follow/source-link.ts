@@ -1,11 +1,16 @@
 import { AssertionError } from '../../../base/assert.ts';
-import { type LogIndex, NO_INDEX } from '../../../base/ids.ts';
+import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import type { CommandTable } from '../../../commands/command-table.ts';
-import { followArgs } from '../../../commands/follow/follow-entry.ts';
+import type { Coverage } from '../../../commands/feed/local-replicas.ts';
+import type { FollowStep } from '../../../commands/follow/follow-entry.ts';
 import type { LocalFollowing } from '../../../commands/follow/local-following.ts';
 import type { SourceItem } from '../../../commands/follow/source-stream.ts';
-import { type FollowState, hasAnswered, sourceName } from '../../../commands/follow/state.ts';
+import {
+  type FollowState,
+  followState,
+  hasAnswered,
+  sourceName,
+} from '../../../commands/follow/state.ts';
 import {
   refusesLogin,
   SourceError,
@@ -20,10 +25,15 @@ import type { Address, Socket } from '../../../world/world.ts';
 import { MEMORY_FULL } from '../../errors.ts';
 import type { Shared } from '../../node/shared.ts';
 import { monitoredWords } from '../../observe/monitors.ts';
+import { parseCursor } from '../cluster/cursor.ts';
 import type { SourceKind } from '../failover/rules.ts';
+import { AllLogs } from './all-groups/all-logs.ts';
 import { Backlog, SpoolFile } from './backlog.ts';
+import type { FollowHost } from './follow-host.ts';
 import { fullSync, type Proposed } from './full-sync.ts';
+import { isOneOfSeveral, lostSlots, wantedScope } from './scope.ts';
 import { standIns } from './stand-ins.ts';
+import { OwnLog, type StepSink } from './step-sink.ts';
 import { StreamCutter } from './stream-cutter.ts';
 
 /** Entries that are appended and not applied. */
@@ -35,11 +45,6 @@ const CONNECT_MS = 10_000;
 const ACK_MS = 1000;
 
 const FILE_DROPPED = 'no disk space for its file, which is only being measured';
-
-export interface FollowHost extends Shared {
-  readonly table: CommandTable;
-  readonly facts: { readonly memory: { readonly isExhausted: boolean } };
-}
 
 /** The files that a node keeps while it receives from a source. */
 export function spoolPaths(
@@ -62,6 +67,8 @@ export class SourceLink implements SourceEvents {
   kind: 'none' | 'full' | 'partial' = 'none';
   /** Null until the source has answered the greeting. */
   sourceKind: SourceKind | null = null;
+  /** Which keys a balsa source sends. */
+  coverage: Coverage | undefined;
   heardAt: number;
   /** Why what has arrived waits for memory or disk space; empty: it does not. */
   shortage = '';
@@ -80,6 +87,8 @@ export class SourceLink implements SourceEvents {
   /** The source's id, and the offset that its answer has named. */
   #id = '';
   #start = 0;
+  /** Set if the source sends the feed of all its groups. */
+  #cursor: string | undefined;
   #file: SpoolFile | null = null;
   #sync: Generator<Proposed | null, void> | null = null;
   /** Null until the stream begins. */
@@ -87,12 +96,15 @@ export class SourceLink implements SourceEvents {
   /** The source has a new id or a new address, which an entry must record. */
   #isRenamed = false;
   /** The source's nodes, if an entry must record them. */
-  #newMembers: readonly string[] | null = null;
+  #newMembers: FollowStep | null = null;
   /** The database that the stream has selected, for MONITOR. */
   #db: number;
-  #unapplied: LogIndex[] = [];
-  /** Applied offsets count from this entry on. */
-  #validFrom: number = NO_INDEX;
+  #sink: StepSink;
+  /** The number of steps so far. Applied offsets count once `#validFrom` of them are applied. */
+  #steps = 0;
+  #validFrom = 0;
+  /** The last request for a cut, and the number of the step that has that cut. */
+  #request = { number: 0, step: 0 };
   #acknowledged = { offset: -1, at: 0 };
   #isConnected = false;
   #isScheduled = false;
@@ -108,6 +120,7 @@ export class SourceLink implements SourceEvents {
     this.#hadAnswered = hasAnswered(replica.keyspace, state);
     this.#db = state.position?.db ?? 0;
     this.attempt = state.attempt;
+    this.#sink = new OwnLog(replica, state.attempt);
     this.term = replica.raft.term;
     this.heardAt = host.now();
     this.space = new SyncSpace(replica.snapshots.reserve, replica.keyspace);
@@ -119,7 +132,13 @@ export class SourceLink implements SourceEvents {
     const { replicaAnnounceIp, replicaAnnouncePort, tlsReplication, tlsPort } = settings;
     const port = replicaAnnouncePort || (tlsReplication && tlsPort) || host.address().port;
     const protocol = new SourceProtocol(
-      { ...login, host: replicaAnnounceIp, port, position: state.position },
+      {
+        ...login,
+        host: replicaAnnounceIp,
+        port,
+        position: state.position,
+        scope: wantedScope(replica.keyspace, state),
+      },
       this,
     );
     this.#socket = world.network.connect(
@@ -142,7 +161,7 @@ export class SourceLink implements SourceEvents {
   get state(): LocalFollowing['linkState'] {
     if (this.failure !== null) return 'connect';
     if (this.kind === 'none') return 'connecting';
-    return this.#cutter !== null && this.#replica.applied >= this.#validFrom ? 'connected' : 'sync';
+    return this.#cutter !== null && this.#hasApplied(this.#validFrom) ? 'connected' : 'sync';
   }
 
   /** The source has made a file that was not loaded. */
@@ -153,40 +172,72 @@ export class SourceLink implements SourceEvents {
   /** All whole commands that have arrived are applied. */
   get isIdle(): boolean {
     const hasMore = this.#sync !== null || !this.#backlog.isEmpty || (this.#cutter?.ready ?? 0) > 0;
-    return (
-      (this.#isOver || !hasMore) && this.#replica.applied >= (this.#unapplied.at(-1) ?? NO_INDEX)
-    );
+    return (this.#isOver || !hasMore) && this.#sink.pending === 0;
+  }
+
+  /** Why what has arrived is not applied; empty: it is. */
+  get obstacle(): string {
+    return this.shortage || this.#sink.obstacle;
+  }
+
+  /** Asks for a cut with all writes so far. The result tells whether that is applied. */
+  requestCut(): () => boolean {
+    const request = { number: this.#request.number + 1, step: Number.POSITIVE_INFINITY };
+    this.#request = request;
+    this.send(encodeCommand(['REPLCONF', 'GETCUT', String(request.number)]));
+    return () => !this.#isOver && this.#hasApplied(request.step);
+  }
+
+  #hasApplied(steps: number): boolean {
+    return this.#steps - this.#sink.pending >= steps;
   }
 
   send(bytes: Buffer): void {
     this.#socket.write(bytes);
   }
 
-  members(told: readonly string[], isLone: boolean): void {
+  members(told: readonly string[], isLone: boolean, offer?: Coverage): void {
     this.sourceKind = told.length === 0 ? 'redis' : isLone ? 'lone-balsa' : 'balsa-cluster';
     const members = standIns(
       this.#state,
       { address: this.address, remote: this.#socket.remote },
       told,
+      offer,
     );
-    if (members.join() !== (this.#state.members ?? []).join()) this.#newMembers = members;
+    const why = lostSlots(this.#state.coverage, offer);
+    if (why !== null) {
+      this.#halt(why);
+      throw new SourceError(why);
+    }
+    this.coverage = offer && {
+      scope: offer.scope,
+      slots: offer.slots,
+      groups: offer.groups.toSorted(),
+    };
+    // Members of release 0.3 would not store it.
+    const coverage = this.#replica.keyspace.level >= FOURTH_LEVEL ? this.coverage : undefined;
+    const isStored =
+      JSON.stringify(coverage) === JSON.stringify(followState(this.#replica.keyspace)?.coverage);
+    if (members.join() !== (this.#state.members ?? []).join() || !isStored)
+      this.#newMembers = { kind: 'members', members, coverage };
   }
 
-  continues(id: string): void {
+  continues(id: string, cursor?: string): void {
     const { position } = this.#state;
-    this.#answered('partial', id, position?.offset ?? 0);
+    this.#answered('partial', id, position?.offset ?? 0, cursor);
     this.#isRenamed = id !== position?.id || !this.#hadAnswered;
     this.#beginStream();
   }
 
-  fileBegins(id: string, offset: number): void {
+  fileBegins(id: string, offset: number, cursor?: string): void {
     this.#validFrom = Number.POSITIVE_INFINITY;
-    if (id === this.#replica.keyspace.feed?.id) {
+    const ids = parseCursor(cursor ?? '')?.places.map((place) => place.id) ?? [id];
+    if (ids.includes(this.#replica.keyspace.feed?.id ?? '')) {
       // Redis passes its master's id on, but a balsa cluster has its own.
       this.isLoop = this.sourceKind !== 'redis';
       throw new SourceError('it is this cluster, or one of its replicas');
     }
-    this.#answered('full', id, offset);
+    this.#answered('full', id, offset, cursor);
     this.#db = 0;
     this.#file = new SpoolFile(this.#host.world.files, spoolPaths(this.#host, this.#replica).rdb);
   }
@@ -208,6 +259,8 @@ export class SourceLink implements SourceEvents {
       path: file.path,
       id: this.#id,
       offset: this.#start,
+      cursor: this.#cursor,
+      routing: this.#sink.routing,
       before: this.#state.position,
       isNewSource: !this.#hadAnswered,
       admit: (bytes: number) => this.space.admit(bytes),
@@ -231,7 +284,7 @@ export class SourceLink implements SourceEvents {
       return;
     }
     // The source hears only of what is committed, so WAIT there means durable. Its file may yet be refused.
-    const isValid = this.#replica.applied >= this.#validFrom;
+    const isValid = this.#hasApplied(this.#validFrom);
     const offset = (isValid ? state.position?.offset : undefined) ?? 0;
     if (isValid && this.isIdle && state.position?.offset !== this.#cutter.taken) {
       // As after raft.skip-entry. All later entries of this link would do nothing.
@@ -249,14 +302,38 @@ export class SourceLink implements SourceEvents {
     this.#disconnect('the link was closed');
     this.#endSync();
     this.#backlog.close();
+    this.#sink.close();
   }
 
-  #answered(kind: 'full' | 'partial', id: string, offset: number): void {
+  #answered(kind: 'full' | 'partial', id: string, offset: number, cursor?: string): void {
     this.kind = kind;
+    this.#cursor = cursor;
     this.#id = id;
     this.#start = offset;
     const how = kind === 'full' ? 'Full resynchronization' : 'Partial resynchronization';
     this.#host.logger.notice(`${how} with ${sourceName(this.address)}: id ${id}, offset ${offset}`);
+    const isForAll = this.#state.isForAll === true || this.coverage?.scope === 'cluster';
+    if (!isForAll || !isOneOfSeveral(this.#replica.keyspace)) return;
+    this.#sink = new AllLogs(this.#host, this.#replica, this.#state, (end) => {
+      this.#disconnect(end.why);
+      this.close();
+      if (end.kind === 'parted') this.#halt(end.why);
+    });
+    // The other groups must stop taking writes and moving slots before the file is divided.
+    if (this.#state.head === undefined) this.#append({ step: { kind: 'enlist' } });
+  }
+
+  /** Halts this group, whatever the others do. */
+  #halt(why: string): void {
+    this.#sink = new OwnLog(this.#replica, this.attempt);
+    if (this.#mayAppend) this.#append({ step: { kind: 'halt', why, forgets: true } });
+  }
+
+  get #mayAppend(): boolean {
+    const { servesReads, raft, space } = this.#replica;
+    return (
+      servesReads && raft.term === this.term && raft.acceptsProposals && space.refusal === null
+    );
   }
 
   #beginStream(): void {
@@ -265,6 +342,8 @@ export class SourceLink implements SourceEvents {
         table: this.#host.table,
         renames: this.#host.config.renames,
         settings: this.#host.settings,
+        cursor: this.#cursor,
+        takesAllSlots: this.#sink instanceof AllLogs,
       },
       this.#replica.keyspace,
       this.#start,
@@ -316,7 +395,7 @@ export class SourceLink implements SourceEvents {
 
   /** Does a few milliseconds of work, and asks for another turn if there is more. */
   #advance(): void {
-    const { applied, servesReads, raft, space } = this.#replica;
+    const { space } = this.#replica;
     if (space.own.state === 'low' && this.#backlog.hasFile) {
       // It may hold the very space that its writes wait for. The next link asks for them again.
       this.#disconnect('no disk space for the writes that it has sent');
@@ -327,14 +406,11 @@ export class SourceLink implements SourceEvents {
       if (this.#isPaused) this.#socket.pause();
       else this.#socket.resume();
     }
-    this.#unapplied = this.#unapplied.filter((index) => index > applied);
-    const mayAppend =
-      servesReads && raft.term === this.term && raft.acceptsProposals && space.refusal === null;
-    if (!mayAppend || this.#unapplied.length >= MAX_UNAPPLIED || this.#cutter === null) return;
+    if (!this.#mayAppend || this.#sink.pending >= MAX_UNAPPLIED || this.#cutter === null) return;
     if (space.verdict.mustWait) return;
     // Not before the file is loaded: any entry of this link says that the source has answered.
     if (this.#newMembers !== null && this.#sync === null) {
-      this.#append({ step: { kind: 'members', members: this.#newMembers } });
+      this.#append({ step: this.#newMembers });
       this.#newMembers = null;
     }
     // A load begins by freeing the memory of the old dataset.
@@ -373,8 +449,10 @@ export class SourceLink implements SourceEvents {
       bytes += chunk.length;
     }
     if (cutter.ready > 0 || this.#isRenamed) {
-      const { from, to, commands } = cutter.take();
-      this.#append({ step: { kind: 'stream', id: this.#id, from, to }, bytes: commands });
+      const { commands, ...span } = cutter.take();
+      this.#append({ step: { kind: 'stream', id: this.#id, ...span }, bytes: commands });
+      const request = this.#request;
+      if (cutter.answered >= request.number) request.step = Math.min(request.step, this.#steps);
       this.#isRenamed = false;
     }
     if (cutter.obstacle !== null)
@@ -382,11 +460,11 @@ export class SourceLink implements SourceEvents {
     return !this.#backlog.isEmpty;
   }
 
-  #append({ step, bytes }: Proposed): void {
-    const index = this.#replica.appender.own(followArgs({ ...step, attempt: this.attempt }, bytes));
-    this.#unapplied.push(index);
-    this.#replica.touch();
-    if (step.kind === 'loaded') this.#validFrom = index;
+  #append(proposed: Proposed): void {
+    const { step } = proposed;
+    this.#steps++;
+    this.#sink.add(proposed);
+    if (step.kind === 'loaded') this.#validFrom = this.#steps;
     if (step.kind === 'halt') this.#isOver = true;
   }
 

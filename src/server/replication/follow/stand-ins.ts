@@ -1,4 +1,5 @@
 import { splitAddress } from '../../../base/address.ts';
+import type { Coverage } from '../../../commands/feed/local-replicas.ts';
 import { type FollowState, sourceName } from '../../../commands/follow/state.ts';
 import { SourceError } from '../../../redis-files/source-protocol.ts';
 import type { Reply } from '../../../resp/reply.ts';
@@ -26,13 +27,18 @@ export function standIns(
   state: FollowState,
   { address, remote }: { readonly address: Address; readonly remote: Address },
   told: readonly string[],
+  coverage?: Coverage,
 ): readonly string[] {
   const members = parsed(told).slice(0, MAX_MEMBERS).map(sourceName).sort();
   const name = sourceName(address);
   if (name === sourceName(state)) {
     // Behind a tunnel or a balancer the nodes' own addresses would bypass it, or lead to other servers.
-    return members.includes(name) || members.includes(sourceName(remote)) ? members : [];
+    const own = [...members, coverage?.address];
+    return own.includes(name) || own.includes(sourceName(remote)) ? members : [];
   }
+  const isOfCluster = coverage?.scope === 'cluster' && state.coverage?.scope === 'cluster';
+  if (isOfCluster && coverage.groups.some((id) => state.coverage?.groups.includes(id)))
+    return members;
   if (members.some((member) => member !== name && state.members?.includes(member))) return members;
   throw new SourceError(`it is no longer in one group with ${sourceName(state)}`);
 }

@@ -1,3 +1,4 @@
+import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import type { CommandTable } from '../../../commands/command-table.ts';
 import { readSourceItem, type SourceItem } from '../../../commands/follow/source-stream.ts';
 import type { Renames } from '../../../commands/policy/renames.ts';
@@ -5,6 +6,7 @@ import { isAboutIndexes } from '../../../commands/search/replication/changes.ts'
 import { reachesForeignKey } from '../../../commands/slots/slot-of.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { printable, quoted } from '../../../redis-files/problem.ts';
+import { cutIn, timeIn } from '../../../redis-files/source-protocol.ts';
 import { Args } from '../../../resp/args.ts';
 import { encodeArgs } from '../../../resp/command-encoder.ts';
 import { CommandParser } from '../../../resp/command-parser.ts';
@@ -19,12 +21,19 @@ export interface Batch {
   readonly from: number;
   readonly to: number;
   readonly commands: Buffer;
+  /** As a `Position` has them. */
+  readonly cursor?: string;
+  readonly time?: number;
 }
 
 interface CutterHost {
   readonly table: CommandTable;
   readonly renames: Renames;
   readonly settings?: { readonly replicaSearchIndexes: boolean };
+  /** Set if the stream has cuts: where it begins. Batches then end only at cuts. */
+  readonly cursor?: string | undefined;
+  /** The keys of other groups are passed on to those. */
+  readonly takesAllSlots?: boolean;
 }
 
 /** Hears of each command that is accepted. */
@@ -34,6 +43,13 @@ type Seen = (item: SourceItem, args: Args) => void;
 export class StreamCutter {
   /** Why the stream cannot be followed beyond what {@link take} gives; null: it can. */
   obstacle: string | null = null;
+  /** The last request for a cut that the source has answered. */
+  answered = 0;
+  readonly #takesAllSlots: boolean;
+  #cursor: string | undefined;
+  /** The last time that the source has told, and the last in what is complete. */
+  #toldTime: number | null = null;
+  #time: number | null = null;
   readonly #table: CommandTable;
   readonly #renames: Renames;
   readonly #settings: CutterHost['settings'];
@@ -53,13 +69,15 @@ export class StreamCutter {
   #db: number;
 
   constructor(
-    { table, renames, settings }: CutterHost,
+    { table, renames, settings, cursor, takesAllSlots = false }: CutterHost,
     keyspace: Keyspace,
     offset: number,
     seen: Seen,
     db = 0,
   ) {
     this.#table = table;
+    this.#cursor = cursor;
+    this.#takesAllSlots = takesAllSlots;
     this.#renames = renames;
     this.#settings = settings;
     this.#keyspace = keyspace;
@@ -94,7 +112,13 @@ export class StreamCutter {
 
   take(): Batch {
     const commands = Buffer.concat(this.#commands.slice(0, this.#complete));
-    const batch = { from: this.#from, to: this.#to, commands };
+    const batch = {
+      from: this.#from,
+      to: this.#to,
+      commands,
+      ...(this.#cursor !== undefined && { cursor: this.#cursor }),
+      ...(this.#time !== null && this.#keyspace.level >= FOURTH_LEVEL && { time: this.#time }),
+    };
     this.#commands = this.#commands.slice(this.#complete);
     this.#complete = 0;
     this.#from = this.#to;
@@ -111,7 +135,11 @@ export class StreamCutter {
       return `it uses database ${item.db}, which this cluster lacks`;
     }
     if (item.kind === 'select') this.#db = item.db;
-    if (item.kind === 'run' && reachesForeignKey(this.#keyspace, item.command, args, this.#db)) {
+    if (
+      item.kind === 'run' &&
+      !this.#takesAllSlots &&
+      reachesForeignKey(this.#keyspace, item.command, args, this.#db)
+    ) {
       const what = `${quoted(args.string(0))} on ${quoted(args.string(1))}`;
       return `${what} is for a slot that this group does not serve`;
     }
@@ -120,10 +148,21 @@ export class StreamCutter {
     if (item.kind === 'run' || item.kind === 'select') this.#commands.push(encodeArgs(args));
     else if (item.kind !== 'mark') this.#isInTransaction = item.kind === 'multi';
     this.#seen(item, args);
-    if (this.#isInTransaction) return null;
+    if (item.kind === 'mark') this.#toldTime = timeIn(args) ?? this.#toldTime;
+    if (this.#isInTransaction || !this.#mayEndAt(args)) return null;
+    this.#time = this.#toldTime;
     this.#complete = this.#commands.length;
     this.#to = end;
     return null;
+  }
+
+  #mayEndAt(args: Args): boolean {
+    if (this.#cursor === undefined) return true;
+    const cut = cutIn(args);
+    if (cut === null) return false;
+    this.#cursor = cut.cursor;
+    this.answered = cut.answers;
+    return true;
   }
 }
 

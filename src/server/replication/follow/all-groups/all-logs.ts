@@ -1,0 +1,192 @@
+import { assert } from '../../../../base/assert.ts';
+import { readSourceItems } from '../../../../commands/follow/source-stream.ts';
+import { type FollowState, followState } from '../../../../commands/follow/state.ts';
+import type { Routing } from '../../../../redis-files/pieces.ts';
+import { Scratch } from '../../../../redis-files/scratch.ts';
+import type { Replica } from '../../../../replica/replica.ts';
+import { isError, type Reply } from '../../../../resp/reply.ts';
+import { SLOTS } from '../../../../slots/key-slot.ts';
+import type { Timer } from '../../../../world/world.ts';
+import { holdersOf } from '../../../groups/cross-group/plan.ts';
+import { NOTHING, type Result } from '../../../groups/cross-group/result.ts';
+import type { Transaction } from '../../../groups/cross-group/transaction.ts';
+import type { Steps } from '../../../groups/cross-group/work.ts';
+import type { FollowHost } from '../follow-host.ts';
+import type { Proposed } from '../full-sync.ts';
+import type { StepSink } from '../step-sink.ts';
+import { Division } from './division.ts';
+import { type Checked, type Divide, exchange, refusal, type Share } from './exchange.ts';
+import { type Standing, standingOf } from './standing.ts';
+
+/** In ms: before a batch is tried again, and the most that the slots are left to readers between two. */
+const RETRY_DELAY = 500;
+const MAX_REST = 20;
+/** Steps are added to a batch until it has so much. */
+const BATCH_BYTES: number = 2 * 1024 * 1024;
+
+const TOO_LARGE: string =
+  'one of its commands uses keys of several groups here, which are too large to copy. Promote this ' +
+  'cluster, keep their prefix in one group with balsa-admin cluster keep, and repeat REPLICAOF';
+
+interface Batch {
+  readonly id: string;
+  /** Either one stretch of the stream, or other steps. */
+  readonly steps: readonly Proposed[];
+  /** How many of the queue it stands for. */
+  readonly count: number;
+}
+
+/** Hears why nothing more can be committed. */
+type Ended = (standing: Standing & { readonly why: string }) => void;
+
+/** For the head of a standby of several groups: each batch of steps is a transaction in all their logs. */
+export class AllLogs implements StepSink {
+  obstacle = '';
+  readonly #host: FollowHost;
+  readonly #replica: Replica;
+  readonly #ended: Ended;
+  #known: Pick<FollowState, 'attempt' | 'batch'>;
+  #queue: Proposed[] = [];
+  /** Null: none is under way, and the rest after the last is over. */
+  #batch: Batch | null = null;
+  #timer: Timer | null = null;
+  #end: Parameters<Ended>[0] | null = null;
+  #isClosed = false;
+
+  constructor(host: FollowHost, replica: Replica, state: FollowState, ended: Ended) {
+    this.#host = host;
+    this.#replica = replica;
+    this.#known = state;
+    this.#ended = ended;
+  }
+
+  get pending(): number {
+    return this.#queue.length;
+  }
+
+  get routing(): Routing {
+    const { view } = this.#host.groups.crossGroup;
+    const groups = holdersOf(view);
+    const holders = new Int16Array(SLOTS).fill(-1);
+    for (const { first, last, group } of view.state.ranges)
+      holders.fill(groups.indexOf(group), first, last + 1);
+    return {
+      groups: groups.length,
+      holders,
+      rules: view.rules,
+      definer: groups.indexOf(view.state.self),
+    };
+  }
+
+  add(proposed: Proposed): void {
+    if (this.#isClosed) return;
+    this.#queue.push(proposed);
+    if (this.#batch === null) this.#next();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#queue = [];
+    this.#timer?.cancel();
+  }
+
+  #next(): void {
+    this.#batch =
+      this.#queue.length === 0 ? null : batchOf(this.#queue, this.#host.groups.crossGroup.newId());
+    if (this.#batch !== null) this.#commit(this.#batch);
+  }
+
+  #commit(batch: Batch): void {
+    const { groups, world } = this.#host;
+    const startedAt = this.#host.now();
+    const finished = (reply: Reply): void => {
+      if (this.#isClosed) return;
+      this.obstacle = isError(reply)
+        ? `the groups of this cluster cannot commit: ${reply.text}`
+        : '';
+      this.#replica.touch();
+      this.#replica.turns.request();
+      if (this.#end !== null) this.#ended(this.#end);
+      else if (followState(this.#replica.keyspace)?.batch !== batch.id)
+        this.#timer = world.timers.after(RETRY_DELAY, () => this.#commit(batch));
+      else {
+        this.#known = { ...this.#known, batch: batch.id };
+        this.#queue.splice(0, batch.count);
+        const rest = this.#replica.keyspace.isImporting ? 0 : this.#host.now() - startedAt;
+        this.#timer = world.timers.after(Math.min(rest, MAX_REST), () => this.#next());
+      }
+    };
+    groups.crossGroup.transact((transaction) => this.#attempt(transaction, batch), finished);
+  }
+
+  *#attempt(transaction: Transaction, batch: Batch): Steps<Result> {
+    if (this.#isClosed) return NOTHING;
+    const { table, groups } = this.#host;
+    const [{ step, bytes }] = batch.steps as [Proposed];
+    const items =
+      step.kind === 'stream' && bytes !== undefined ? readSourceItems(table, bytes) : [];
+    assert(!isError(items), 'the commands of a batch were parsed before');
+    const db = followState(this.#replica.keyspace)?.position?.db ?? 0;
+    const division = new Division(groups.crossGroup.view, items, db);
+    const divide: Divide = (found) => this.#divide(batch, division, found);
+    return yield* exchange(this.#host, transaction, division.jointKeys, divide);
+  }
+
+  #divide(
+    batch: Batch,
+    division: Division,
+    found: ReadonlyMap<string, Checked>,
+  ): ReturnType<Divide> {
+    const head = this.#host.groups.crossGroup.view.state.self;
+    if (this.#isClosed || found.get(head)?.state?.batch === batch.id) return NOTHING;
+    const standing = standingOf(head, this.#known, found);
+    if (standing.kind === 'parted' || standing.kind === 'outdated') {
+      this.#end = standing;
+      return NOTHING;
+    }
+    const [short] = [...found].find(([, { isShort }]) => isShort) ?? [];
+    if (short !== undefined && (batch.steps[0]?.bytes?.length ?? 0) > 0)
+      return refusal(`group ${short} is out of memory or disk space`);
+    const results = standing.kind === 'halt' ? standing.why : this.#results(division, found);
+    const groups = [...division.shares.keys()];
+    return (group): Share => {
+      // Only the head's log has the entry of REPLICAOF.
+      const attempt = group === head ? standing.state.attempt : 0;
+      const state = { ...standing.state, attempt, head, batch: batch.id };
+      if (typeof results === 'string')
+        return { state, steps: [{ step: { kind: 'halt', why: results, forgets: true } }] };
+      const steps = batch.steps.map((one): Proposed => {
+        const { step } = one;
+        if (step.kind === 'stream')
+          return { step, bytes: Buffer.concat(division.shares.get(group) ?? []) };
+        return groups[one.group ?? -1] === group ? one : { step };
+      });
+      return { state, steps, keys: results.get(group) };
+    };
+  }
+
+  /** Returns the new values of the joint keys by group, or why following must halt. */
+  #results(division: Division, found: ReadonlyMap<string, Checked>): Map<string, Buffer> | string {
+    if (division.obstacle !== null) return division.obstacle;
+    if (division.jointKeys.length === 0) return new Map();
+    const values = [...found.values()].flatMap((group) => group.values ?? []);
+    if (values.length < found.size) return TOO_LARGE;
+    const { count, clock } = this.#replica.keyspace;
+    return division.results(new Scratch(count, this.#host.world.scripts), values, clock);
+  }
+}
+
+/** Takes the first steps of one kind. Those of the stream become one. */
+function batchOf(queue: readonly Proposed[], id: string): Batch {
+  const steps: Proposed[] = [];
+  let size = 0;
+  for (const one of queue) {
+    if (one.step.kind !== queue[0]?.step.kind || size >= BATCH_BYTES) break;
+    steps.push(one);
+    size += one.bytes?.length ?? 0;
+  }
+  const [first, last, count] = [steps[0]?.step, steps.at(-1)?.step, steps.length];
+  if (first?.kind !== 'stream' || last?.kind !== 'stream') return { id, steps, count };
+  const bytes = Buffer.concat(steps.flatMap((one) => one.bytes ?? []));
+  return { id, steps: [{ step: { ...last, from: first.from }, bytes }], count };
+}

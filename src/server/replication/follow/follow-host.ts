@@ -1,0 +1,9 @@
+import type { CommandTable } from '../../../commands/command-table.ts';
+import type { Groups } from '../../groups/groups.ts';
+import type { Shared } from '../../node/shared.ts';
+
+export interface FollowHost extends Shared {
+  readonly table: CommandTable;
+  readonly groups: Groups;
+  readonly facts: { readonly memory: { readonly isExhausted: boolean } };
+}

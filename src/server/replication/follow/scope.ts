@@ -1,0 +1,31 @@
+/** Which keys a standby asks its source for, and whether what it is offered will do. */
+import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
+import type { Coverage, WantedScope } from '../../../commands/feed/local-replicas.ts';
+import type { FollowState } from '../../../commands/follow/state.ts';
+import type { Keyspace } from '../../../keyspace/keyspace.ts';
+import { formatRanges, without } from '../../../slots/ranges.ts';
+
+/** Whether other groups have some of this cluster's keys. */
+export function isOneOfSeveral({ slots }: Keyspace): boolean {
+  return slots !== null && !slots.servesAll;
+}
+
+/** What has followed one group of a sharded source since release 0.3 goes on doing so. */
+export function wantedScope(
+  keyspace: Keyspace,
+  { generation, coverage }: FollowState,
+): WantedScope {
+  if (keyspace.level < FOURTH_LEVEL || keyspace.slots?.state.external !== undefined) return 'group';
+  if (generation !== undefined || coverage?.scope === 'cluster') return 'cluster';
+  return isOneOfSeveral(keyspace) ? 'group' : 'same';
+}
+
+/** Why following must halt before it deletes keys that have only moved; null: none has. */
+export function lostSlots(had: Coverage | undefined, offered: Coverage | undefined): string | null {
+  const lost = had && offered ? formatRanges(without(had.slots, offered.slots)) : '';
+  if (lost === '') return null;
+  return (
+    `its slots ${lost.slice(0, 200)} have moved to another group, and this copy is kept. Once both sites are at ` +
+    'feature level 4, REPLICAOF with its address follows all its groups'
+  );
+}

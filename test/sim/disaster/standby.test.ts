@@ -1,0 +1,172 @@
+/** A standby follows all groups of its source from one address. */
+import t from 'tap';
+import { Dataset } from '../../redis-files/fixture.ts';
+import { SEED } from '../../support/seed.ts';
+import { FakeSource } from '../follow/fake-source.ts';
+import { ACCOUNTS, Sites, sumOf } from './sites.ts';
+
+const KEYS = Array.from({ length: 200 }, (_, i) => ['SET', `key:${i}`, i]);
+
+function restartLeader(cluster, group) {
+  const node = cluster.groups[group].leader();
+  node.crash('kill');
+  cluster.pass(3000);
+  node.restart();
+  cluster.pass(1000);
+}
+
+for (const sizes of [[1], [3, 1]]) {
+  t.test(
+    `the source grows, fails over and shrinks, with ${sizes.length} groups behind it`,
+    async (t) => {
+      const sites = new Sites(SEED, [3], sizes);
+      const { source, standby } = sites;
+      sites.write(...KEYS);
+      t.equal(sites.follow(0, { ...source.nodes[0].address, port: 6400 }), 'OK');
+      t.same(...sites.compared());
+      const loadedAt = standby.groups.at(-1).leader().server.node.replica.keyspace.importedAt;
+      sites.startBank(2, 200);
+      const sums = sites.startAudits();
+      sites.addGroup(3);
+      sites.addGroup(1);
+      t.same([source.move(0, 1, '0-5000'), source.move(0, 2, '11000-16383')], ['OK', 'OK']);
+      source.pass(3000);
+      restartLeader(source, 1);
+      source.nodes[0].crash('power');
+      source.pass(4000);
+      if (sizes[0] > 1) restartLeader(standby, 0);
+      t.equal(source.move(2, 1, '11000-16383'), 'OK');
+      sites.isBanking = false;
+      source.pass(3000);
+      t.same(...sites.compared());
+      source.pass(2000);
+      source.groups[2].node(0).crash('power');
+      sites.write(['INCR', 'last']);
+      t.same(...sites.compared(), 'a group without slots is not needed');
+      t.ok(
+        sites.transfers > 50 && sums.length > 100,
+        `${sites.transfers} transfers, ${sums.length} reads`,
+      );
+      t.same([...new Set(sums)], [0]);
+      t.equal(standby.groups.at(-1).leader().server.node.replica.keyspace.importedAt, loadedAt);
+    },
+  );
+
+  t.test(`${sizes.length} groups copy a busy source, and take over when it is lost`, async (t) => {
+    const sites = new Sites(SEED, [1, 1, 1], sizes);
+    sites.startBank(3, 10);
+    sites.follow();
+    sites.source.pass(1500);
+    const info = sites.info(sizes.length - 1);
+    t.match(info, { source_state: 'following', master_link_status: 'up' });
+    t.ok(Number(info.source_cut_age_seconds) < 1, info.source_cut_age_seconds);
+    for (const node of sites.source.nodes) node.crash('power');
+    sites.isBanking = false;
+    const client = sites.connect(sites.standby, sizes.length - 1);
+    t.match(client.call('SET', 'a', 1), /^-READONLY/);
+    t.match(client.call('REPLICAOF', 'NO', 'ONE'), /^OK unverified/);
+    const balances = client.call('MGET', ...ACCOUNTS);
+    t.same([sumOf(balances), balances.includes(null)], [0, false]);
+    t.equal(client.call('MSET', 'a', 1, 'b', 2), 'OK');
+  });
+}
+
+t.test(
+  'a planned switch has every write, and the first site then follows the second',
+  async (t) => {
+    const sites = new Sites(SEED, [1, 1, 1], [1, 1], ['--replica-serve-stale-data', 'no']);
+    sites.follow();
+    sites.source.pass(2000);
+    t.same(sites.write(['SET', 'b', 0], ['WAIT', 1, 5000]), ['OK', 1]);
+    sites.write(['MSET', 'a', 1, 'b', 2, 'c', 3]);
+    const client = sites.connect(sites.standby, 1);
+    t.same(client.pipeline([['REPLICAOF', 'NO', 'ONE']]), ['OK']);
+    t.same([client.call('MGET', 'a', 'b', 'c'), client.call('INCR', 'b')], [['1', '2', '3'], 3]);
+    [sites.source, sites.standby] = [sites.standby, sites.source];
+    sites.follow(2);
+    t.same(...sites.compared());
+  },
+);
+
+t.test('while a group of the source is down, the last cut ages and stays whole', async (t) => {
+  const sites = new Sites(SEED, [1, 1], [1]);
+  sites.write(['MSET', 'a', 1, 'b', 1]);
+  sites.follow();
+  sites.source.pass(2000);
+  sites.source.nodes[1].crash('kill');
+  sites.write(['INCR', 'b']);
+  sites.source.pass(35_000);
+  const client = sites.connect(sites.standby);
+  t.ok(Number(sites.info().source_cut_age_seconds) > 34);
+  t.ok(sites.source.nodes[0].server.status.read().feed.replicas[0].cutAgeSeconds > 34);
+  t.match(client.call('REPLICAOF', 'NO', 'ONE'), /^-ERR no cut with all its writes.*FORCE/);
+  sites.source.nodes[1].restart();
+  t.same(...sites.compared());
+  t.equal(sites.info().source_sync_full, '1');
+});
+
+t.test('a REPLICAOF for each pair of groups makes one standby', async (t) => {
+  const sites = new Sites(SEED, [1, 1], [1, 1]);
+  sites.write(...KEYS);
+  const onMainPort = (group, ...words) => sites.standby.call(sites.standby.nodes[group], ...words);
+  for (let round = 0; round < 2; round++) {
+    for (const group of [0, 1])
+      t.match(onMainPort(group, 'REPLICAOF', sites.source.nodes[group].address.host, 6379), /^OK/);
+    t.same(...sites.compared());
+    t.equal(sites.source.move(round, 1 - round, '0-3999'), 'OK');
+    sites.write(['INCR', 'b']);
+    t.same(...sites.compared());
+  }
+  for (const group of [0, 1]) t.equal(onMainPort(group, 'REPLICAOF', 'NO', 'ONE'), 'OK');
+});
+
+t.test('a feed that ends leads to a new copy', async (t) => {
+  const sites = new Sites(SEED, [1, 1], [1, 1]);
+  sites.write(...KEYS);
+  sites.follow();
+  t.same(...sites.compared());
+  for (const step of [['BEGIN', 'x', 'REPLACE'], ['ABORT']])
+    sites.source.must(sites.source.nodes[1], 'RAFT.LOAD', ...step);
+  sites.write(['MSET', 'a', 1, 'b', 1]);
+  t.same(...sites.compared());
+  t.equal(sites.info().source_sync_full, '2');
+});
+
+t.test('on the standalone port, all groups follow one Redis', async (t) => {
+  const sites = new Sites(SEED, [1], [1, 1]);
+  const redis = new FakeSource(sites.simulation, 'redis');
+  redis.file = new Dataset([['MSET', 'a', '1', 'b', '2']]).rdb();
+  const client = sites.connect(sites.standby, 1);
+  const address = { host: redis.host, port: 6379 };
+  t.match(
+    [sites.follow(0, address), client.call('SET', 'a', 0), sites.follow(1, address)],
+    [/^OK$/, /^-READONLY/, /^OK Already/],
+  );
+  sites.source.pass(2000);
+  redis.write(['RENAME', 'a', '{b}a'], ['INCR', '{b}a']);
+  t.equal(client.call('REPLICAOF', 'NO', 'ONE'), 'OK');
+  t.same(client.call('MGET', 'a', 'b', '{b}a'), [null, '2', '2']);
+  sites.standby.must(sites.standby.nodes[0], 'REPLICAOF', '10.9.9.9', 1);
+  t.match(client.call('REPLICAOF', 'NO', 'ONE'), /^-ERR group \w+ follows 10.9.9.9:1 on its own/);
+});
+
+const OLD = ['--raft.max-feature-level', '3'];
+for (const [name, ...options] of [
+  ['source', OLD, []],
+  ['standby', [], OLD],
+]) {
+  t.test(
+    `with the ${name} at level 3, a move halts following before it deletes a key`,
+    async (t) => {
+      const sites = new Sites(SEED, [1], [1], ...options);
+      sites.write(...KEYS);
+      sites.follow();
+      t.same(...sites.compared());
+      sites.addGroup(1);
+      t.equal(sites.source.move(0, 1, '0-8000'), 'OK');
+      sites.source.pass(5000);
+      t.match(sites.info(), { source_state: 'halted', source_problem: /slots 0-8000 have moved/ });
+      t.equal(sites.connect(sites.standby).call('DBSIZE'), KEYS.length);
+    },
+  );
+}
