@@ -10,18 +10,22 @@ import { Archive } from './archive/archive.ts';
 import { parsePosition, positionText, type Sink } from './feed/changes.ts';
 import { Broken, FeedLink } from './feed/feed-link.ts';
 import { Printer } from './feed/printer.ts';
+import { Sources } from './feed/sources.ts';
 
-const HELP = `balsa-admin follow --from HOST:PORT[,HOST:PORT...] [--after POSITION] [options]
+const HELP = `balsa-admin follow --from HOST:PORT[,HOST:PORT...] [--all] [--after POSITION] [options]
 balsa-admin follow --from HOST:PORT[,HOST:PORT...] --archive DIR [--new-base] [options]
 
 Becomes a replica of balsa, Redis or Valkey, and prints a line of JSON for each write or transaction.
 It reconnects and resumes by itself, and runs until it is stopped. If the source no longer has the writes
-since, it reports a gap and goes on from the present. In a sharded cluster, run one for each group.
+since, it reports a gap and goes on from the present.
 
   --from ADDRESSES      nodes of one group, which are tried in turn
+  --all                 print the writes of all groups of a sharded cluster, a line for each cut
   --after POSITION      resume behind the line with this position; default: begin at the present
   --archive DIR         instead of printing, keep the dataset and all later writes in DIR, for
-                        balsa-admin import --until. An archive that exists is continued
+                        balsa-admin import --until. An archive that exists is continued.
+                        It has all groups of a sharded cluster
+  --one-group           archive only the group of these nodes
   --new-base            begin with a new copy of the dataset, so that older ones can be deleted
 ${LOGIN_HELP}
 `;
@@ -36,15 +40,22 @@ export const followCommand: AdminCommand = {
   run: async (args, tools) => {
     const options = readOptions(args, {
       values: ['from', 'after', 'archive', ...LOGIN_OPTIONS],
-      flags: ['new-base', 'tls'],
+      flags: ['all', 'one-group', 'new-base', 'tls'],
     });
     noWords(options);
+    if (options.values.has('all') && options.values.has('one-group'))
+      throw new UsageError('--all and --one-group exclude each other');
     const addresses = required(options, 'from', 'HOST:PORT').split(',').map(addressIn);
     const login = loginOf(tools, options);
     const sink = options.values.has('archive')
       ? await archiveOf(tools, options)
       : printerOf(tools, options);
-    return follow(tools, login, addresses, sink);
+    return follow(
+      tools,
+      login,
+      new Sources(addresses, sink instanceof Archive ? sink.origin : null),
+      sink,
+    );
   },
 };
 
@@ -60,7 +71,7 @@ function printerOf(tools: AdminTools, { values }: Options): Sink {
   const after = text === undefined ? null : parsePosition(text);
   if (text !== undefined && after === null)
     throw new UsageError(`--after takes the position of a line, ID:OFFSET:DB, not '${text}'`);
-  return new Printer(tools, after);
+  return new Printer(tools, after, values.has('all') || after?.cursor !== undefined);
 }
 
 async function archiveOf(tools: AdminTools, options: Options): Promise<Sink> {
@@ -70,37 +81,45 @@ async function archiveOf(tools: AdminTools, options: Options): Promise<Sink> {
   await holdFolder(`${folder}/lock`).catch((error: Error & { code?: string }) => {
     throw error.code === 'LOCKED' ? new AdminError(`another process archives to ${folder}`) : error;
   });
-  const archive = new Archive(tools.world, folder, tools.error);
+  const archive = new Archive(
+    tools.world,
+    folder,
+    tools.error,
+    options.values.has('one-group') ? 'group' : 'cluster',
+  );
   if (!options.values.has('new-base')) archive.resume();
   return archive;
 }
 
 /** Ends only by an error: of the sink, of the login, or if no address is of use at the start. */
-async function follow(
+export async function follow(
   tools: AdminTools,
   login: Login,
-  addresses: readonly Address[],
+  sources: Sources,
   sink: Sink,
 ): Promise<never> {
   /** The problem that was last told, by address. */
   const told = new Map<string, string>();
-  let hasAnswered = false;
   let pause = RETRY_MS;
-  for (let tries = 1; ; tries++) {
-    const address = addresses[(tries - 1) % addresses.length] as Address;
+  for (;;) {
+    const address = sources.current;
     const name = addressText(address);
     const began = (hasGap: boolean): void => {
-      hasAnswered = true;
+      sources.began();
       told.clear();
       if (hasGap)
         tools.error(
           `balsa-admin: WARNING: a gap: ${name} no longer has the writes since the last one`,
         );
       if (sink.position !== null)
-        tools.error(`Following ${name} after ${positionText(sink.position)}`);
+        tools.error(
+          `Following ${name} after ${positionText({ ...sink.position, cursor: undefined })}`,
+        );
     };
     const { error, link } = await new Promise<{ error: unknown; link: FeedLink }>((resolve) => {
       const link: FeedLink = new FeedLink(login, address, sink, {
+        met: (coverage, members, remote) =>
+          sink.meets?.(coverage, sources.met(coverage, members, remote)),
         began,
         ended: (error) => resolve({ error, link }),
       });
@@ -110,8 +129,9 @@ async function follow(
     const problem = `cannot follow ${name}: ${error.message}`;
     if (refusesLogin(error))
       throw new AdminError(login.password === '' ? `${problem}: ${login.hint}` : problem);
-    hasAnswered ||= link.hasWastedFile || isBusy(error);
-    if (!hasAnswered && tries >= addresses.length) throw new AdminError(problem);
+    sources.failed();
+    sources.hasAnswered ||= link.hasWastedFile || isBusy(error);
+    if (!sources.hasAnswered && sources.haveAllFailed) throw new AdminError(problem);
     if (told.get(name) !== problem) tools.error(`balsa-admin: WARNING: ${problem}`);
     told.set(name, problem);
     pause = link.hasWastedFile ? Math.min(2 * pause, MAX_RETRY_MS) : RETRY_MS;

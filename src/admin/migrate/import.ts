@@ -19,6 +19,7 @@ import {
   UsageError,
 } from '../tools.ts';
 import { baseFor } from './archive/bases.ts';
+import { chooseParts, type Part } from './archive/origin.ts';
 import { checkSpan, untilOption } from './archive/point-in-time.ts';
 import { wholeDatasets } from './datasets.ts';
 import { groupsWithoutSlots, type Layout, readLayout } from './layout.ts';
@@ -44,6 +45,8 @@ get a LOADING error.
   --skip-unsupported    list and leave out what balsa lacks, such as time series and vector sets
   --until TIME          leave out the writes after this second: 2026-03-01T12:00:00Z, or Unix time.
                         Needs an archive, or an append-only file with timestamps
+  --allow-partial       load archives of single groups although some slots are in none
+  --allow-mixed         load archives of different clusters together
   --renamed OLD=NEW,... the rename-command lines of the server that wrote an append-only file
   --abort               end an interrupted import, and bring back the data that the nodes have kept
 ${LOGIN_HELP}
@@ -61,7 +64,15 @@ export const importCommand: AdminCommand = {
   run: async (args, tools) => {
     const options = readOptions(args, {
       values: ['to', 'until', 'renamed', ...LOGIN_OPTIONS],
-      flags: ['replace', 'no-undo', 'skip-unsupported', 'abort', 'tls'],
+      flags: [
+        'replace',
+        'no-undo',
+        'skip-unsupported',
+        'allow-partial',
+        'allow-mixed',
+        'abort',
+        'tls',
+      ],
     });
     const to = addressOption(options, 'to');
     const aborts = options.values.has('abort');
@@ -81,8 +92,8 @@ export const importCommand: AdminCommand = {
     try {
       const missing = options.words.find((path) => !tools.world.files.exists(path));
       if (missing !== undefined) throw new LookError(`${missing} does not exist`);
-      for (const path of wholeDatasets(tools.world.files, options.words))
-        inputs.push(open(tools, path, until));
+      for (const part of partsOf(tools, options, until))
+        inputs.push({ ...part, files: openInput(tools.world.files, part.base) });
       const login = loginOf(tools, options);
       const layout = await readLayout(login, to);
       if (layout.groups.length === 0)
@@ -116,9 +127,22 @@ interface Input {
   readonly nextBase: number | null;
 }
 
-function open({ world }: AdminTools, path: string, until: number | undefined): Input {
-  const base = baseFor(world.files, path, until);
-  return { path, files: openInput(world.files, base?.path ?? path), nextBase: base?.next ?? null };
+function partsOf(
+  tools: AdminTools,
+  { words, values }: Options,
+  until: number | undefined,
+): readonly (Part & Pick<Input, 'nextBase'>)[] {
+  const { files } = tools.world;
+  const parts = wholeDatasets(files, words).map((path) => {
+    const base = baseFor(files, path, until);
+    return { path, base: base?.path ?? path, nextBase: base?.next ?? null };
+  });
+  return chooseParts(files, parts, {
+    until,
+    allowsMixed: values.has('allow-mixed'),
+    allowsPartial: values.has('allow-partial'),
+    warn: (text) => tools.error(`balsa-admin: WARNING: ${text}`),
+  });
 }
 
 /** What the groups say before an import. */

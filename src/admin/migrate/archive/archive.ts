@@ -1,19 +1,18 @@
+import type { Coverage, WantedScope } from '../../../commands/feed/local-replicas.ts';
 import { InputFile } from '../../../redis-files/input.ts';
 import { FileProblem } from '../../../redis-files/problem.ts';
 import { RdbReader } from '../../../redis-files/rdb-reader.ts';
 import { type Position, SourceError } from '../../../redis-files/source-protocol.ts';
 import { encodeArgs, encodeCommand } from '../../../resp/command-encoder.ts';
+import { formatRanges, type SlotRange } from '../../../slots/ranges.ts';
 import type { File, World } from '../../../world/world.ts';
 import { AdminError } from '../../tools.ts';
 import { type Change, parsePosition, positionText, type Sink } from '../feed/changes.ts';
 import { baseName, listBases, MANIFEST } from './bases.ts';
+import { MARK, MARK_LINE, ORIGIN, type Origin, readOrigin, readText } from './origin.ts';
 
 const BASE = 'appendonly.aof.1.base.rdb';
 const WRITES = 'appendonly.aof.1.incr.aof';
-/** One line: the position, the length of the writes there, their last time, and whose clock that is. */
-const MARK = 'position';
-const MARK_LINE = /^(\S+) (\d{1,15}) (\d{1,15}) (own|source)\n$/;
-const MAX_MARK_BYTES = 200;
 const INCOMING = 'temp-base.rdb';
 const MULTI: Buffer = encodeCommand(['MULTI']);
 const EXEC: Buffer = encodeCommand(['EXEC']);
@@ -33,6 +32,11 @@ interface Current {
 /** Keeps a source's files and writes as append-only folders, which Redis and `import` load. */
 export class Archive implements Sink {
   readonly wantsKeys = true;
+  scope: WantedScope;
+  /** Of the base that writes are added to. */
+  origin: Origin | null = null;
+  /** What the source has said in its last handshake. */
+  #offer: (Coverage & Pick<Origin, 'members'>) | undefined;
   readonly #world: World;
   readonly #folder: string;
   readonly #tell: (text: string) => void;
@@ -42,7 +46,13 @@ export class Archive implements Sink {
   #db = -1;
   #syncedMark = '';
 
-  constructor(world: World, folder: string, tell: (text: string) => void) {
+  constructor(
+    world: World,
+    folder: string,
+    tell: (text: string) => void,
+    scope: WantedScope = 'cluster',
+  ) {
+    this.scope = scope;
     this.#world = world;
     this.#folder = folder;
     this.#tell = tell;
@@ -57,7 +67,8 @@ export class Archive implements Sink {
     const { files } = this.#world;
     const path = listBases(files, this.#folder).at(-1)?.path;
     if (path === undefined) return;
-    const [, place = '', size, time, clock] = MARK_LINE.exec(this.#read(`${path}/${MARK}`)) ?? [];
+    const [, place = '', size, time, clock] =
+      MARK_LINE.exec(readText(files, `${path}/${MARK}`)) ?? [];
     const position = parsePosition(place);
     const writes = `${path}/${WRITES}`;
     const file = files.exists(writes) ? files.open(writes, { create: false }) : null;
@@ -69,14 +80,32 @@ export class Archive implements Sink {
     }
     const usesOwnClock = clock === 'own';
     this.#current = { path, file, position, size: Number(size), time: Number(time), usesOwnClock };
+    this.origin = readOrigin(files, path);
+    if (this.scope === 'cluster' && this.origin?.scope !== 'cluster') this.scope = 'same';
   }
 
-  continues(id: string): void {
+  meets(coverage: Coverage | undefined, members: readonly string[]): void {
+    this.#offer = coverage && { ...coverage, members };
+    if (coverage?.scope === 'cluster') this.scope = 'cluster';
+    if (coverage?.scope !== 'group' || this.scope === 'group') return;
+    if (this.origin?.scope === 'cluster')
+      throw new AdminError(
+        'the source has been sharded, and cannot send all its groups, so this archive has ended. Raise all ' +
+          'groups to feature level 4, or run one archive with --one-group for each',
+      );
+    this.#tell(
+      `balsa-admin: WARNING: this archive has only one group, with the slots ${formatRanges(coverage.slots)}. ` +
+        'Once all groups are at feature level 4, --new-base makes it an archive of all',
+    );
+  }
+
+  continues(id: string, cursor?: string): void {
     const current = this.#current;
     if (current === null) return;
     // What a crash has left behind the mark comes again.
     current.file.truncate(current.size);
-    current.position = { ...current.position, id };
+    current.position = { ...current.position, id, cursor };
+    this.#noteOrigin(current);
   }
 
   fileBegins(): void {
@@ -117,6 +146,8 @@ export class Archive implements Sink {
     this.#syncedMark = '';
     this.#append(this.#current, [annotation(time)]);
     this.sync();
+    this.origin = null;
+    this.#noteOrigin(this.#current);
     this.#replace(path, MANIFEST, `file ${BASE} seq 1 type b\nfile ${WRITES} seq 1 type i\n`);
     files.syncDirectory(this.#folder);
     this.#tell(`Archiving to ${path}`);
@@ -127,13 +158,14 @@ export class Archive implements Sink {
     if (current === null) return;
     const now = this.#world.clock.wall();
     const pieces: Buffer[] = [];
-    for (const { time, effects } of changes) {
+    for (const { time, effects, slots } of changes) {
       current.usesOwnClock &&= time === null;
       const seconds = Math.floor((current.usesOwnClock ? now : (time ?? 0)) / 1000);
       if (seconds > current.time) {
         current.time = seconds;
         pieces.push(annotation(seconds));
       }
+      if (slots !== undefined) this.#noteOrigin(current, slots);
       if (effects.length > 1) pieces.push(MULTI);
       for (const { db, args } of effects) {
         if (db !== this.#db) pieces.push(encodeCommand(['SELECT', String(db)]));
@@ -161,6 +193,22 @@ export class Archive implements Sink {
     this.#syncedMark = mark;
   }
 
+  /** `moved`: the slots that the group has from now on. */
+  #noteOrigin({ path, time }: Current, moved?: readonly SlotRange[]): void {
+    if (this.#offer === undefined) return;
+    const { scope, groups, members } = this.#offer;
+    const slots = moved ?? this.#offer.slots;
+    const before = (this.origin?.history ?? []).filter((one) => one.time < time);
+    const isSame = JSON.stringify(before.at(-1)?.slots) === JSON.stringify(slots);
+    this.origin = {
+      scope,
+      groups,
+      members,
+      history: isSame ? before : [...before, { time, slots }],
+    };
+    this.#replace(path, ORIGIN, `${JSON.stringify(this.origin)}\n`);
+  }
+
   #append(current: Current, pieces: readonly Buffer[]): void {
     if (pieces.length === 0) return;
     const bytes = Buffer.concat(pieces);
@@ -177,16 +225,6 @@ export class Archive implements Sink {
       return reader;
     } catch (error) {
       throw error instanceof FileProblem ? new SourceError(error.message) : error;
-    } finally {
-      input.close();
-    }
-  }
-
-  #read(path: string): string {
-    if (!this.#world.files.exists(path)) return '';
-    const input = new InputFile(this.#world.files, path);
-    try {
-      return input.text(0, MAX_MARK_BYTES);
     } finally {
       input.close();
     }

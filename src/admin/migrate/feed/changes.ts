@@ -1,9 +1,13 @@
+import { Malformed, readPeerJson } from '../../../base/peer-json/read.ts';
+import type { Coverage, WantedScope } from '../../../commands/feed/local-replicas.ts';
+import { type Mark, markTextIn } from '../../../commands/feed/marks.ts';
 import { isAboutIndexes } from '../../../commands/search/replication/changes.ts';
 import { printable } from '../../../redis-files/problem.ts';
-import { type Position, SourceError } from '../../../redis-files/source-protocol.ts';
+import { cutIn, type Position, SourceError } from '../../../redis-files/source-protocol.ts';
 import { Args } from '../../../resp/args.ts';
 import { CommandParser } from '../../../resp/command-parser.ts';
 import { DEFAULT_PARSER_LIMITS } from '../../../resp/parser-limits.ts';
+import type { SlotRange } from '../../../slots/ranges.ts';
 
 const MAX_TRANSACTION_BYTES: number = 1000 * 1000 * 1000;
 
@@ -14,12 +18,14 @@ export interface Effect {
 
 /** What a source has done in one step. */
 export interface Change {
-  /** Where the stream is after it. */
+  /** Where the stream is after it, or in the feed of a whole cluster after its cut. */
   readonly position: Position;
   /** Empty if the source has only shown that it lives. */
   readonly effects: readonly Effect[];
   /** The last time that the source has told, in ms since the epoch. balsa tells it, Redis does not. */
   readonly time: number | null;
+  /** Set if it moves keys to or from another group: the slots that the source has afterwards. */
+  readonly slots?: readonly SlotRange[];
 }
 
 /** Where changes go. Whatever a method throws ends the program. */
@@ -27,8 +33,11 @@ export interface Sink {
   /** After the last change that it has; null: it needs a full synchronization. */
   readonly position: Position | null;
   readonly wantsKeys: boolean;
+  readonly scope?: WantedScope | undefined;
+  /** The source has said which keys it will send. */
+  meets?(coverage: Coverage | undefined, members: readonly string[]): void;
   /** The source goes on from {@link position}, perhaps under another id. */
-  continues(id: string): void;
+  continues(id: string, cursor?: string): void;
   fileBegins(): void;
   fileBytes(bytes: Buffer): void;
   /** `place`: what the file stands for. Its last `surplus` bytes do not belong to it. */
@@ -40,13 +49,16 @@ export interface Sink {
   readonly isFull?: boolean;
 }
 
-export function positionText({ id, offset, db }: Position): string {
-  return `${id}:${offset}:${db}`;
+export function positionText({ id, offset, db, cursor }: Position): string {
+  return `${id}:${offset}:${db}${cursor === undefined ? '' : `:${cursor}`}`;
 }
 
 export function parsePosition(text: string): Position | null {
-  const [, id, offset, db] = /^(\w{40}):(\d{1,15}):(\d{1,10})$/.exec(text) ?? [];
-  return id === undefined ? null : { id, offset: Number(offset), db: Number(db) };
+  const [, id, offset, db, cursor] =
+    /^(\w{40}):(\d{1,15}):(\d{1,10})(?::([\w-]+))?$/.exec(text) ?? [];
+  return id === undefined
+    ? null
+    : { id, offset: Number(offset), db: Number(db), ...(cursor && { cursor }) };
 }
 
 /** Cuts a source's stream into whole commands and transactions, of whatever kind. */
@@ -63,6 +75,9 @@ export class ChangeReader {
   #time: number | null = null;
   #effects: Effect[] = [];
   #isInTransaction = false;
+  #slots: Change['slots'];
+  /** Those since the last cut. */
+  #held: Omit<Change, 'position'>[] = [];
 
   constructor(from: Position) {
     this.#position = from;
@@ -86,21 +101,43 @@ export class ChangeReader {
       const offset = this.#pushed - parser.buffered;
       if (offset - this.#position.offset > MAX_TRANSACTION_BYTES)
         throw this.#malformed('a transaction of more than 1 GB');
-      if (this.#isInTransaction) continue;
-      this.#position = { id: this.#position.id, offset, db: this.#db };
-      changes.push({ position: this.#position, effects: this.#effects, time: this.#time });
-      this.#effects = [];
+      if (!this.#isInTransaction) this.#complete(offset, changes);
     }
     return changes;
+  }
+
+  /** A command or a transaction has ended. If the stream has cuts, it waits for the next. */
+  #complete(offset: number, changes: Change[]): void {
+    const cursor = this.#position.cursor && cutIn(this.#args)?.cursor;
+    this.#held.push({
+      effects: this.#effects,
+      time: this.#time,
+      ...(this.#slots && { slots: this.#slots }),
+    });
+    this.#effects = [];
+    this.#slots = undefined;
+    if (this.#position.cursor !== undefined && cursor === undefined) return;
+    const position = { id: this.#position.id, offset, db: this.#db, ...(cursor && { cursor }) };
+    this.#position = position;
+    for (const change of this.#held) changes.push({ position, ...change });
+    this.#held = [];
+  }
+
+  #pinged(args: Args): void {
+    this.#time = numberIn(args) ?? this.#time;
+    const text = markTextIn(args);
+    const mark = text === null ? null : readPeerJson<Mark>('feedMark', text);
+    if (mark === null || mark instanceof Malformed || mark.kind === 'scope') return;
+    if ('slots' in mark) this.#slots = mark.slots;
   }
 
   #command(args: Args): void {
     if (args.is(0, 'MULTI') || args.is(0, 'EXEC')) this.#isInTransaction = args.is(0, 'MULTI');
     else if (args.is(0, 'REPLCONF')) {
+      if (cutIn(args) !== null) return;
       this.isAsked = true;
       this.isAwaited = true;
-    } else if (args.is(0, 'PING') && !isAboutIndexes(args))
-      this.#time = numberIn(args) ?? this.#time;
+    } else if (args.is(0, 'PING') && !isAboutIndexes(args)) this.#pinged(args);
     else if (args.is(0, 'SELECT')) {
       const db = numberIn(args);
       if (db === null) throw this.#malformed('SELECT without a number');

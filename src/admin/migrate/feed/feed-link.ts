@@ -1,4 +1,6 @@
+import type { Coverage } from '../../../commands/feed/local-replicas.ts';
 import {
+  type Position,
   SourceError,
   type SourceEvents,
   SourceProtocol,
@@ -17,6 +19,8 @@ const ACK_MS = 1000;
 export class Broken extends Error {}
 
 export interface LinkEvents {
+  /** The source has introduced itself. May throw to end the link. */
+  met?(coverage: Coverage | undefined, members: readonly string[], remote: Address): void;
   /** The stream begins. `hasGap`: not where the sink was. */
   began(hasGap: boolean): void;
   /** The last event: a {@link Broken}, a {@link SourceError}, or what the sink has thrown. */
@@ -32,7 +36,7 @@ export class FeedLink implements SourceEvents {
   readonly #events: LinkEvents;
   readonly #socket: Socket;
   #timer: Timer;
-  #place = { id: '', offset: 0 };
+  #place: Omit<Position, 'db'> = { id: '', offset: 0 };
   #reader: ChangeReader | null = null;
   #silentUntil: number;
   /** The offset of what the sink has finished with. */
@@ -48,9 +52,9 @@ export class FeedLink implements SourceEvents {
     this.#sink = sink;
     this.#events = events;
     this.#silentUntil = world.clock.monotonic() + CONNECT_MS;
-    const { position, wantsKeys } = sink;
+    const { position, wantsKeys, scope } = sink;
     const protocol = new SourceProtocol(
-      { user, password, port: 0, position, skipsKeys: !wantsKeys, isPortable: true },
+      { user, password, port: 0, position, skipsKeys: !wantsKeys, isPortable: true, scope },
       this,
     );
     this.#socket = world.network.connect(
@@ -71,18 +75,19 @@ export class FeedLink implements SourceEvents {
     this.#socket.write(bytes);
   }
 
-  members(addresses: readonly string[]): void {
+  members(addresses: readonly string[], _isLone: boolean, coverage?: Coverage): void {
+    this.#events.met?.(coverage, addresses, this.#socket.remote);
     this.#isBalsa = addresses.length > 0;
   }
 
-  continues(id: string): void {
-    this.#sink.continues(id);
+  continues(id: string, cursor?: string): void {
+    this.#sink.continues(id, cursor);
     this.#begin(false);
   }
 
-  fileBegins(id: string, offset: number): void {
+  fileBegins(id: string, offset: number, cursor?: string): void {
     this.hasWastedFile = true;
-    this.#place = { id, offset };
+    this.#place = { id, offset, ...(cursor && { cursor }) };
     this.#sink.fileBegins();
   }
 

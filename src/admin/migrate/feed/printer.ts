@@ -1,35 +1,46 @@
+import type { Coverage, WantedScope } from '../../../commands/feed/local-replicas.ts';
 import { withoutNote } from '../../../commands/search/replication/notes.ts';
 import { FileProblem } from '../../../redis-files/problem.ts';
 import { RdbReader } from '../../../redis-files/rdb-reader.ts';
 import type { Position } from '../../../redis-files/source-protocol.ts';
 import type { Args } from '../../../resp/args.ts';
-import type { AdminTools } from '../../tools.ts';
-import { type Change, positionText, type Sink } from './changes.ts';
+import { AdminError, type AdminTools } from '../../tools.ts';
+import { type Change, type Effect, positionText, type Sink } from './changes.ts';
 
 /** An RDB file names the database of the stream within so many bytes. */
 const HEAD_BYTES = 4096;
 /** Characters that may wait for a slow reader. */
 const MAX_UNWRITTEN: number = 1024 * 1024;
 
-type Output = Pick<AdminTools, 'out' | 'whenWritten'>;
+type Output = Pick<AdminTools, 'out' | 'whenWritten'> & Partial<Pick<AdminTools, 'error'>>;
 
 /** Writes a line of JSON for each change. */
 export class Printer implements Sink {
   readonly wantsKeys = false;
+  readonly scope: WantedScope | undefined;
   position: Position | null;
+  #hasWarned = false;
   readonly #output: Output;
   /** Characters printed, and how many of them are known to have left this process. */
   #printed = 0;
   #written = 0;
   #head: Buffer = Buffer.alloc(0);
 
-  constructor(output: Output, after: Position | null) {
+  constructor(output: Output, after: Position | null, isForAll = false) {
+    this.scope = isForAll ? 'cluster' : undefined;
     this.#output = output;
     this.position = after;
   }
 
-  continues(id: string): void {
-    if (this.position !== null) this.position = { ...this.position, id };
+  meets(coverage: Coverage | undefined): void {
+    if (this.scope === 'cluster' && coverage?.scope !== 'cluster')
+      throw new AdminError(
+        '--all needs a balsa with all groups at feature level 4, and no external sharding',
+      );
+  }
+
+  continues(id: string, cursor?: string): void {
+    if (this.position !== null) this.position = { ...this.position, id, ...(cursor && { cursor }) };
   }
 
   fileBegins(): void {
@@ -48,7 +59,13 @@ export class Printer implements Sink {
   }
 
   take(changes: readonly Change[]): void {
-    const lines = changes.filter(({ effects }) => effects.length > 0).map(lineOf);
+    if (!this.#hasWarned && changes.some(({ slots }) => slots)) {
+      this.#hasWarned = true;
+      this.#output.error?.(
+        'balsa-admin: WARNING: slots are moving, and keys that leave this group show as deleted. --all follows all groups',
+      );
+    }
+    const lines = byPosition(changes.filter(({ effects }) => effects.length > 0)).map(lineOf);
     if (lines.length > 0) this.#out(lines.join('\n'));
     this.position = changes.at(-1)?.position ?? this.position;
   }
@@ -72,6 +89,18 @@ export class Printer implements Sink {
     this.#printed += text.length;
     this.#output.out(text);
   }
+}
+
+/** A reader can resume only behind a cut, so the changes of one share a line. */
+function byPosition(changes: readonly Change[]): Change[] {
+  const joined: (Change & { readonly effects: Effect[] })[] = [];
+  for (const change of changes) {
+    const last = joined.at(-1);
+    if (last?.position !== change.position)
+      joined.push({ ...change, effects: [...change.effects] });
+    else for (const effect of change.effects) last.effects.push(effect);
+  }
+  return joined;
 }
 
 function lineOf({ position, time, effects }: Change): string {

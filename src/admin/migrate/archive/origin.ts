@@ -1,0 +1,116 @@
+/** Which cluster, and which of its slots, a base of an archive has. */
+import { Malformed, readPeerJson } from '../../../base/peer-json/read.ts';
+import type { Coverage } from '../../../commands/feed/local-replicas.ts';
+import { InputFile } from '../../../redis-files/input.ts';
+import {
+  ALL_SLOTS,
+  formatRanges,
+  normalized,
+  type SlotRange,
+  without,
+} from '../../../slots/ranges.ts';
+import type { Files } from '../../../world/world.ts';
+import { shortId } from '../../cluster/survey.ts';
+import { AdminError } from '../../tools.ts';
+
+/** A base lacks this file if its source is not balsa, or if release 0.3 was at either end. */
+export const ORIGIN = 'source.json';
+/** One line: the position, the length of the writes there, their last time, and whose clock that is. */
+export const MARK = 'position';
+export const MARK_LINE: RegExp = /^(\S+) (\d{1,15}) (\d{1,15}) (own|source)\n$/;
+const MAX_TEXT_BYTES: number = 16 * 1024 * 1024;
+
+export interface Origin extends Pick<Coverage, 'scope' | 'groups'> {
+  /** The slots that it has from each of these times on, in seconds since the epoch. */
+  readonly history: readonly { readonly time: number; readonly slots: readonly SlotRange[] }[];
+  /** The nodes that stand in for the given addresses. */
+  readonly members: readonly string[];
+}
+
+/** Empty if the file does not exist. */
+export function readText(files: Files, path: string): string {
+  if (!files.exists(path)) return '';
+  const input = new InputFile(files, path);
+  try {
+    return input.text(0, Math.min(input.size, MAX_TEXT_BYTES));
+  } finally {
+    input.close();
+  }
+}
+
+export function readOrigin(files: Files, base: string): Origin | null {
+  const path = `${base}/${ORIGIN}`;
+  if (!files.exists(path)) return null;
+  const origin = readPeerJson<Origin>('archiveOrigin', readText(files, path));
+  if (!(origin instanceof Malformed)) return origin;
+  throw new AdminError(
+    `${origin.describe(path)}. Delete that file to use the archive without its checks`,
+  );
+}
+
+export function areOfOneCluster(a: Pick<Origin, 'groups'>, b: Pick<Origin, 'groups'>): boolean {
+  return a.groups.some((id) => b.groups.includes(id));
+}
+
+export function clusterName({ groups }: Pick<Origin, 'groups'>): string {
+  return `the cluster of group ${shortId(groups[0] ?? '')}`;
+}
+
+/** What `import` was given. */
+export interface Part {
+  readonly path: string;
+  /** The folder that will be read, if it is an archive. */
+  readonly base: string;
+}
+
+interface Choice {
+  readonly until: number | undefined;
+  readonly allowsMixed: boolean;
+  readonly allowsPartial: boolean;
+  warn(text: string): void;
+}
+
+/** The parts to load. Throws if archives among them are of different clusters, or lack slots. */
+export function chooseParts<P extends Part>(
+  files: Files,
+  parts: readonly P[],
+  choice: Choice,
+): readonly P[] {
+  const { until = Number.POSITIVE_INFINITY, allowsMixed, allowsPartial, warn } = choice;
+  const known = parts.flatMap((part) => {
+    const origin = readOrigin(files, part.base);
+    const slots = origin?.history.findLast(({ time }) => time <= until)?.slots;
+    return origin === null ? [] : [{ ...origin, part, slots }];
+  });
+  const [first] = known;
+  if (first === undefined || allowsMixed) return parts;
+  const foreign = known.find((one) => !areOfOneCluster(one, first));
+  if (foreign !== undefined)
+    throw new AdminError(
+      `${foreign.part.path} is of ${clusterName(foreign)}, and ${first.part.path} of ${clusterName(first)}. ` +
+        'Leave one out, or merge them with --allow-mixed',
+    );
+  const lastTime = ({ base }: Part): number =>
+    Number(MARK_LINE.exec(readText(files, `${base}/${MARK}`))?.[3] ?? 0);
+  const [whole] = known
+    .filter(({ scope, slots }) => scope === 'cluster' && slots !== undefined)
+    .sort((a, b) => lastTime(b.part) - lastTime(a.part));
+  if (whole !== undefined) {
+    const surplus = known.filter((one) => one !== whole).map(({ part }) => part);
+    for (const { path } of surplus)
+      warn(`${path} is not needed, because ${whole.part.path} has all groups`);
+    return parts.filter((part) => !surplus.includes(part));
+  }
+  if (known.length > 1)
+    warn('archives of single groups may have parts of transactions across groups');
+  const lacking = without(ALL_SLOTS, normalized(known.flatMap(({ slots = ALL_SLOTS }) => slots)));
+  if (lacking.length === 0 || known.length < parts.length || allowsPartial) return parts;
+  const given = known.map(({ groups }) => groups[0]);
+  const others = new Set(known.flatMap(({ groups }) => groups).filter((id) => !given.includes(id)));
+  const which =
+    others.size === 0 ? 'another group' : `group ${[...others].map(shortId).join(' or ')}`;
+  throw new AdminError(
+    `no archive has the slots ${formatRanges(lacking)}: that of ${which} is missing. Add it, or load only the ` +
+      'other slots with --allow-partial',
+  );
+}

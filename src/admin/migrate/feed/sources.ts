@@ -1,0 +1,76 @@
+import { addressText, splitAddress } from '../../../base/address.ts';
+import type { Coverage } from '../../../commands/feed/local-replicas.ts';
+import { SourceError } from '../../../redis-files/source-protocol.ts';
+import type { Address } from '../../../world/world.ts';
+import { AdminError } from '../../tools.ts';
+import { areOfOneCluster, clusterName, type Origin } from '../archive/origin.ts';
+
+const MAX_MEMBERS = 32;
+
+/** The addresses that `follow` tries in turn: those that were given, and the other nodes of their cluster. */
+export class Sources {
+  /** A source has begun its stream, or has said that it will. */
+  hasAnswered = false;
+  readonly #given: readonly Address[];
+  #cluster: Pick<Origin, 'groups' | 'members'> | null;
+  #tries = 0;
+  /** Since a stream has last begun. */
+  #failures = 0;
+
+  /** `known`: the cluster of the archive that is continued. */
+  constructor(given: readonly Address[], known: Origin | null) {
+    this.#given = given;
+    this.#cluster = known;
+  }
+
+  get #all(): Address[] {
+    const names = this.#given.map(addressText);
+    const others = (this.#cluster?.members ?? []).filter((name) => !names.includes(name));
+    return [...this.#given, ...others.flatMap((name) => splitAddress(name) ?? [])];
+  }
+
+  get current(): Address {
+    const all = this.#all;
+    return all[this.#tries % all.length] as Address;
+  }
+
+  get haveAllFailed(): boolean {
+    return this.#failures >= this.#all.length;
+  }
+
+  began(): void {
+    this.hasAnswered = true;
+    this.#failures = 0;
+  }
+
+  failed(): void {
+    this.#tries++;
+    this.#failures++;
+  }
+
+  /**
+   * Returns the members to remember. Throws if the current address has another cluster, unless that has
+   * replaced the one that was followed, as a restore does.
+   */
+  met(coverage: Coverage | undefined, told: readonly string[], remote: Address): readonly string[] {
+    const known = this.#cluster;
+    const isGiven = this.#given.includes(this.current);
+    const isOther =
+      known !== null && (coverage === undefined ? !isGiven : !areOfOneCluster(known, coverage));
+    if (isOther && !(isGiven && this.hasAnswered && this.haveAllFailed)) {
+      const text = `it is not in ${clusterName(known)}, which was followed so far`;
+      throw isGiven && !this.hasAnswered
+        ? new AdminError(
+            `cannot follow ${addressText(this.current)}: ${text}. Use another folder, or --new-base`,
+          )
+        : new SourceError(text);
+    }
+    // Behind a tunnel or a balancer the nodes' own addresses would bypass it, or lead to other servers.
+    const own = [...told, coverage?.address];
+    const isDirect = [this.current, remote].some((address) => own.includes(addressText(address)));
+    const members =
+      isDirect && coverage?.scope === 'cluster' ? told.slice(0, MAX_MEMBERS).toSorted() : [];
+    this.#cluster = coverage === undefined ? null : { groups: coverage.groups, members };
+    return members;
+  }
+}
