@@ -15,6 +15,7 @@ interface Link {
   readonly problem: string | null;
   readonly offset: number | null;
   readonly lagBytes: number | null;
+  readonly cutAgeSeconds: number | null;
   readonly silentSeconds: number | null;
 }
 
@@ -46,6 +47,7 @@ const COLUMNS: readonly Column<Link>[] = [
   },
   { title: 'Offset', kind: 'number', cell: ({ offset }) => shown(offset, count) },
   { title: 'Behind', kind: 'number', cell: ({ lagBytes }) => shown(lagBytes, bytes) },
+  { title: 'Last cut', kind: 'number', cell: ({ cutAgeSeconds }) => shown(cutAgeSeconds, age) },
   { title: 'Silent for', kind: 'number', cell: ({ silentSeconds }) => shown(silentSeconds, age) },
 ];
 
@@ -67,6 +69,7 @@ function sourceLink(id: string, source: ReplicationStatus): Link {
     problem,
     offset,
     lagBytes: null,
+    cutAgeSeconds: source.cutAgeSeconds ?? null,
     silentSeconds: link?.silentSeconds ?? null,
   };
 }
@@ -84,6 +87,7 @@ function linksOf({ id, source, replicas }: GroupView): Link[] {
       problem: null,
       offset,
       lagBytes,
+      cutAgeSeconds: replica.cutAgeSeconds ?? null,
       silentSeconds,
     };
   });

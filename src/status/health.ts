@@ -92,6 +92,9 @@ export function groupView({ reports, hasAskedAll, absences = {} }: GroupReports)
 export function reportedProblems(informed: NodeStatus, all: readonly NodeStatus[]): Problem[] {
   return [
     ...importProblems(informed),
+    ...all
+      .flatMap(({ feed }) => feed.replicas)
+      .flatMap((one) => behindProblems(`The copy at ${addressText(one)}`, one.cutAgeSeconds)),
     ...sourceProblems(informed),
     ...shapeProblems(informed),
     // The other side of a fork takes no entries, however fast it is.
@@ -236,6 +239,9 @@ function importProblems({ notReady, serving, replication }: NodeStatus): Problem
   ];
 }
 
+/** An election at either site delays the cuts by less. */
+const MAX_CUT_AGE_SECONDS = 30;
+
 function sourceProblems({ replication }: NodeStatus): Problem[] {
   if (!replication) return [];
   const source = addressText(replication);
@@ -243,7 +249,17 @@ function sourceProblems({ replication }: NodeStatus): Problem[] {
     return [problem('source-halted', `Following ${source} has halted: ${replication.problem}`)];
   }
   const link = replication.link?.isUp === false ? ', which is not in sync' : '';
-  return [problem('following', `Writes are refused while the cluster follows ${source}${link}`)];
+  const part = replication.slots ? `the slots ${replication.slots} of ` : '';
+  return [
+    problem('following', `Writes are refused while the cluster follows ${part}${source}${link}`),
+    ...behindProblems(`This copy of ${source}`, replication.cutAgeSeconds),
+  ];
+}
+
+function behindProblems(copy: string, age: number | null = null): Problem[] {
+  if (age === null || age < MAX_CUT_AGE_SECONDS) return [];
+  const text = `${copy} lacks the writes of the last ${Math.floor(age)} s. Check the link, and all groups of both sites`;
+  return [problem('copy-behind', text)];
 }
 
 /** Of a member without a report. `absence`: why a client got none. */

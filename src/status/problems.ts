@@ -46,6 +46,7 @@ const IMPACTS = {
   'link-down': 'degraded',
   'no-witness': 'degraded',
   'join-failed': 'degraded',
+  'copy-behind': 'degraded',
   following: 'read-only',
   'node-loading': 'advice',
   'node-silent': 'advice',

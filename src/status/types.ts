@@ -276,6 +276,13 @@ export interface ReplicationStatus {
   /** The source's replication id, and how far its stream is applied. Null: nothing is yet. */
   readonly id: string | null;
   readonly offset: number | null;
+  /**
+   * Seconds since the last cut that is applied: what losing the source would cost. Null: it tells no
+   * times.
+   */
+  readonly cutAgeSeconds?: number | null;
+  /** If it has only one group of a sharded source: that group's slots. */
+  readonly slots?: string | null;
   /** Why it has halted, or on the leader why the link is down or stalled. */
   readonly problem: string | null;
   /** Only the leader has one. */
@@ -300,6 +307,8 @@ export interface FeedStatus {
   readonly fullSyncs: number;
   readonly partialSyncs: number;
   readonly refusedPartialSyncs: number;
+  /** A standby or an archive of the whole cluster still needs this group's stream. */
+  readonly isNeeded?: boolean;
   /** How many there are, and those that are furthest behind. */
   readonly replicaCount: number;
   readonly replicas: readonly ReplicaStatus[];
@@ -315,6 +324,8 @@ export interface ReplicaStatus {
   readonly silentSeconds: number;
   /** Null: it is still getting the dataset. */
   readonly lagBytes: number | null;
+  /** Of a standby or an archive of the whole cluster: seconds since the last cut that it has stored. */
+  readonly cutAgeSeconds?: number | null;
 }
 
 export interface ShardingStatus {

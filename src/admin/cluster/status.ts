@@ -147,6 +147,10 @@ export function rangesText(ranges: string): string {
   return count > MAX_SHOWN_RANGES ? `in ${count} ranges` : ranges;
 }
 
+function cutText({ cutAgeSeconds = null }: { readonly cutAgeSeconds?: number | null }): string {
+  return cutAgeSeconds === null ? '' : `, last cut ${cutAgeSeconds.toFixed(1)} s old`;
+}
+
 function groupLines(group: GroupReport): string[] {
   const { databases, members, witnesses, moves, source, replicas } = group;
   const filled = databases.map(({ index, keys }) => `db${index}: ${countText(keys, 'key')}`);
@@ -158,10 +162,12 @@ function groupLines(group: GroupReport): string[] {
     ...witnesses.map(({ address, isConnected, isVoting }) =>
       row('witness', address, isConnected ? (isVoting ? '' : 'joining') : 'down'),
     ),
-    ...(source === null ? [] : [row('source', addressText(source), source.state)]),
+    ...(source === null
+      ? []
+      : [row('source', addressText(source), source.state + cutText(source))]),
     ...replicas.map(({ node, lagBytes, ...replica }) => {
       const state = lagBytes === null ? 'getting the dataset' : `${sizeText(lagBytes)} behind`;
-      return row('replica', addressText(replica), `of ${node}, ${state}`);
+      return row('replica', addressText(replica), `of ${node}, ${state}${cutText(replica)}`);
     }),
     ...(databases.some(({ index }) => index > 0) ? [`  ${filled.join(', ')}`] : []),
     ...crossGroupLines(group),

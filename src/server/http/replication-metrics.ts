@@ -11,6 +11,29 @@ export function replicationMetrics(status: NodeStatus): MetricFamily[] {
     gauge('balsa_source_state', 'State of following a Redis.', state),
     ...sourceLink(status),
     ...replicas(status),
+    ...cutAges(status),
+  ];
+}
+
+/** What a disaster would cost: on a standby, and on the node that feeds a standby or an archive. */
+function cutAges({ replication, feed }: NodeStatus): MetricFamily[] {
+  const oldest = (
+    name: string,
+    help: string,
+    all: readonly ({ cutAgeSeconds?: number | null } | null)[],
+  ): MetricFamily[] => {
+    const ages = all.flatMap((one) => one?.cutAgeSeconds ?? []);
+    return ages.length === 0 ? [] : [gauge(name, help, Math.max(...ages))];
+  };
+  return [
+    ...oldest('balsa_source_cut_age_seconds', "Since the source's last cut that is applied.", [
+      replication,
+    ]),
+    ...oldest(
+      'balsa_replica_cut_age_seconds',
+      'Since the last cut that the slowest standby or archive has stored.',
+      feed.replicas,
+    ),
   ];
 }
 

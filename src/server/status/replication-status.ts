@@ -1,4 +1,6 @@
 import { followState, phaseOf } from '../../commands/follow/state.ts';
+import { SLOTS } from '../../slots/key-slot.ts';
+import { countSlots, formatRanges } from '../../slots/ranges.ts';
 import type { FeedStatus, ReplicaStatus, ReplicationStatus } from '../../status/types.ts';
 import type { StatusSource } from './source.ts';
 
@@ -9,7 +11,7 @@ export function replicationStatus(source: StatusSource): ReplicationStatus | nul
   const { replica } = source.node;
   const followed = replica === null ? null : followState(replica.keyspace);
   if (replica === null || followed === null) return null;
-  const { host, port, position, halt } = followed;
+  const { host, port, position, halt, coverage } = followed;
   const { following } = source.replication;
   const { linkState, heardAt, upAt } = following;
   const problem = following.problem || following.shortage;
@@ -29,22 +31,38 @@ export function replicationStatus(source: StatusSource): ReplicationStatus | nul
     state: phaseOf(replica.keyspace, followed),
     id: position?.id ?? null,
     offset: position?.offset ?? null,
+    cutAgeSeconds: ageOf(source, position?.time ?? null),
+    slots: coverage && countSlots(coverage.slots) < SLOTS ? formatRanges(coverage.slots) : null,
     problem: halt ?? (replica.isLeader && problem !== '' ? problem : null),
     link: replica.isLeader ? link : null,
   };
 }
 
-export function feedStatus({ replication }: StatusSource): FeedStatus {
-  const { replicas } = replication;
+function ageOf({ world }: StatusSource, time: number | null): number | null {
+  return time === null ? null : Math.max(0, Math.round(world.clock.wall() - time)) / 1000;
+}
+
+export function feedStatus(source: StatusSource): FeedStatus {
+  const { replicas } = source.replication;
   const { feed, syncs } = replicas;
-  const end = feed?.state.offset ?? null;
-  const all = replicas.list().map(({ host, port, state, offset, lag }): ReplicaStatus => {
-    const lagBytes = state === 'online' && end !== null ? Math.max(0, end - offset) : null;
-    return { host, port, state, offset, silentSeconds: lag, lagBytes };
-  });
+  const all = replicas
+    .list()
+    .map(({ host, port, state, offset, lag, end, cutTime }): ReplicaStatus => {
+      const lagBytes = state === 'online' ? Math.max(0, end - offset) : null;
+      return {
+        host,
+        port,
+        state,
+        offset,
+        silentSeconds: lag,
+        lagBytes,
+        cutAgeSeconds: ageOf(source, cutTime),
+      };
+    });
   all.sort((a, b) => (b.lagBytes ?? 0) - (a.lagBytes ?? 0));
   return {
-    offset: end,
+    offset: feed?.state.offset ?? null,
+    isNeeded: (feed?.state.neededFrom ?? null) !== null,
     crc: feed?.state.crc ?? null,
     backlogBytes: feed === null ? 0 : feed.backlog.end - feed.backlog.start,
     fullSyncs: syncs.full,

@@ -1,0 +1,24 @@
+import { findLeader } from './leaders.ts';
+import type { Nodes } from './nodes.ts';
+import { type Group, shortId, slotFacts } from './survey.ts';
+
+/** In ms. A reader that takes longer makes a new copy of the dataset. */
+const PATIENCE = 45_000;
+const POLL = 250;
+
+/** Waits until standbys and archives have stored the last writes of a group that is to be dissolved. */
+export async function awaitReaders(nodes: Nodes, group: Group): Promise<void> {
+  const name = `group ${shortId(group.id)}`;
+  let isNeeded = group.leader?.status.feed.isNeeded === true;
+  if (isNeeded)
+    nodes.tools.out(`waiting until standbys and archives have the last writes of ${name}`);
+  for (const end = nodes.now + PATIENCE; isNeeded && nodes.now < end; ) {
+    await nodes.pause(POLL);
+    const facts = await slotFacts(nodes, await findLeader(nodes, group)).catch(() => null);
+    isNeeded = facts?.status.feed.isNeeded !== false;
+  }
+  if (isNeeded)
+    nodes.tools.error(
+      `balsa-admin: WARNING: a standby or an archive lacks the last writes of ${name}, and will copy the whole dataset again`,
+    );
+}
