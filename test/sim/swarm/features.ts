@@ -23,6 +23,7 @@ import { keyBrowser } from './clients/console.ts';
 import { pipelines, readers, sweep, transactions, watchers } from './clients/counters.ts';
 import { crossBank } from './clients/cross-group/bank.ts';
 import { crossBatches, crossFlushes } from './clients/cross-group/batches.ts';
+import { archive, standby } from './clients/cross-group/copies.ts';
 import { crossDeadlines } from './clients/cross-group/deadlines.ts';
 import { crossLeases } from './clients/cross-group/leases.ts';
 import { longPipelines } from './clients/cross-group/long-pipelines.ts';
@@ -89,6 +90,8 @@ export const CLIENTS: readonly Feature[] = [
   ...[standaloneKeys, standaloneCache, standaloneSettings, keyBrowser],
   ...CROSS_GROUP,
   crossVectors,
+  standby,
+  archive,
   ...DEPLOYMENTS.clients,
   ...BLOOM,
   ...DOCUMENTS,
@@ -136,7 +139,7 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
   ],
   crossGroup: [
     ...CROSS_GROUP,
-    ...[replicas, move, addGroup, removeGroup, placementRule, backup, raiseLevel],
+    ...[replicas, standby, archive, move, addGroup, removeGroup, placementRule, backup, raiseLevel],
     ...[crash, pause, hungGroup, fullMemory, slowDisk, lag, reset, partition],
   ],
   migration: [

@@ -3,11 +3,12 @@ import { asMonotonicMs } from '../../../../src/base/ids.ts';
 import { ReadIndexes } from '../../../../src/replica/reads/read-indexes.ts';
 import { WitnessCompaction } from '../../../../src/replica/witness/compaction.ts';
 import { OutgoingKeys } from '../../../../src/server/groups/moves/outgoing-keys.ts';
+import { GroupFeed } from '../../../../src/server/replication/cluster/group-feed.ts';
 import { Ledger } from '../../../../src/slots/commit/ledger.ts';
 import { SlotView } from '../../../../src/slots/slot-view.ts';
 import type { Listener, ListenerEvents, Network, World } from '../../../../src/world/world.ts';
 import type { SimNode } from '../../sim-cluster.ts';
-import { type Bugs, inScenario, withWorld } from './bug.ts';
+import { type Bug, type Bugs, inScenario, withWorld } from './bug.ts';
 
 const times = (count: number, ...names: string[]): string[] => new Array(count).fill(names).flat();
 
@@ -16,6 +17,20 @@ const BANK = {
   groups: [1, 1, 1],
   settings: { 'raft.standalone-port': '6400' },
 };
+
+/** Each group's feed is cut where it ends, without regard to transactions. */
+function unevenCut(reader: string): Bug {
+  function push(original, ...args): void {
+    original(...args);
+    for (const block of this.blocks.toArray())
+      if (block.tie?.kind === 'decide' || block.tie?.kind === 'commit') block.tie = undefined;
+  }
+  const outline = { ...BANK, clients: [reader], steps: times(6, 'lag', 'move') };
+  return {
+    method: [GroupFeed, 'push', push],
+    caught: [inScenario(outline), new RegExp(`^history: .*the ${reader}`)],
+  };
+}
 
 /** Deadlines are measured by a clock that runs at half speed. */
 function slowClock(world: World): World {
@@ -111,6 +126,8 @@ export const SERVING_BUGS: Bugs = {
     method: [Ledger, 'inquire', () => false],
     caught: [inScenario({ ...BANK, steps: times(4, 'crash') }), /^history: Bank/],
   },
+  'uneven-cut-in-standby': unevenCut('standby'),
+  'uneven-cut-in-archive': unevenCut('archive'),
   'locks-keep-nothing-out': {
     method: [Ledger, 'conflict', () => undefined],
     caught: [inScenario({ ...BANK, steps: times(8, 'status') }), /^history: Bank/],
