@@ -1,0 +1,143 @@
+/** Archives of a whole cluster and of single groups, and what `import` makes of them. */
+import t from 'tap';
+import { runAdmin } from '../../../src/admin/cli.ts';
+import { ORIGIN } from '../../../src/admin/migrate/archive/origin.ts';
+import { SEED } from '../../support/seed.ts';
+import { contentOf } from '../feed/sim-replica.ts';
+import { addressOf } from '../groups/sharded-cluster.ts';
+import { toolsOn } from '../swarm/admin.ts';
+import { SimArchive } from './sim-archive.ts';
+import { ACCOUNTS, contentOfAll, Sites, sumOf } from './sites.ts';
+
+function start(sizes, options = []) {
+  const sites = new Sites(SEED, sizes, [1], options);
+  const machine = sites.simulation.machine('tools');
+  /** The tools' promises go on only between the steps of the simulation. */
+  const pass = async (milliseconds, isDone = () => false) => {
+    for (let time = 0; time < milliseconds && !isDone(); time += 20) {
+      sites.source.pass(20);
+      await new Promise(setImmediate);
+    }
+  };
+  const archive = async (folder, node, options = {}) => {
+    const tool = new SimArchive(machine, folder);
+    tool.start(node.address, options);
+    await pass(1500);
+    return tool;
+  };
+  const admin = async (words, milliseconds = 10_000) => {
+    const lines = [];
+    let status = 'runs';
+    runAdmin(words, toolsOn(machine, lines)).then((result) => {
+      status = result;
+    });
+    await pass(milliseconds, () => status !== 'runs');
+    return { status, lines };
+  };
+  const restore = async (...words) => {
+    const { status, lines } = await admin([
+      'import',
+      '--to',
+      addressOf(sites.standby.nodes[0]),
+      '--replace',
+      ...words,
+    ]);
+    return `${status} ${lines.join('\n')}`;
+  };
+  sites.write(['MSET', 'a', 1, 'b', 2, 'c', 3]);
+  return { sites, source: sites.source, machine, pass, archive, admin, restore };
+}
+
+t.test('an archive follows its source to a new group, and outlasts the first', async (t) => {
+  const { sites, source, machine, pass, archive } = start([1]);
+  const tool = await archive('all', source.nodes[0]);
+  sites.addGroup(1);
+  sites.startBank();
+  t.equal(source.move(0, 1, '0-8000'), 'OK');
+  await pass(3000);
+  t.equal(source.move(0, 1, '8001-16383'), 'OK');
+  sites.isBanking = false;
+  await pass(2500);
+  tool.kill();
+  source.nodes[0].crash('kill');
+  source.must(source.nodes[1], 'INCR', 'a');
+  tool.start(source.nodes[0].address);
+  await pass(3000);
+  t.same(contentOf(tool.restored()), contentOfAll(source));
+  t.equal(tool.bases.length, 1);
+  for (let until = tool.bases[0].time; until < machine.world.clock.wall() / 1000; until++) {
+    const accounts = tool.restored(until).database(0);
+    t.equal(sumOf(ACCOUNTS.map((key) => accounts.peek(key))), 0);
+  }
+});
+
+t.test('import refuses a missing or foreign part by name', async (t) => {
+  const { sites, source, pass, archive, restore } = start([1, 1]);
+  for (const [i, node] of source.nodes.entries())
+    await archive(`group${i}`, node, { scope: 'group' });
+  await archive('all', source.nodes[1]);
+  await archive('other', sites.standby.nodes[0]);
+  t.equal(source.move(0, 1, '0-3999'), 'OK');
+  await pass(1500);
+  t.match(
+    await restore('group0'),
+    `no archive has the slots 0-3999 8192-16383: that of group ${source.id(1).slice(0, 8)} is missing`,
+  );
+  t.match(
+    await restore('group0', 'other'),
+    /^1 .*other is of the cluster of group 100c+, and group0 of/,
+  );
+  t.match(await restore('group0', '--allow-partial'), /^0 .*1 key loaded/s);
+  t.match(await restore('group0', 'group1'), /^0 .*parts of transactions.*3 keys loaded/s);
+  t.match(await restore('group0', 'all'), /^0 .*group0 is not needed.*3 keys loaded/s);
+});
+
+t.test(
+  'an archive of release 0.3 keeps its group, and no archive takes another cluster',
+  async (t) => {
+    const { sites, source, machine, archive } = start([1, 1]);
+    const old = await archive('old', source.nodes[1], { scope: 'group' });
+    old.kill();
+    machine.world.files.remove(`${old.bases[0].path}/${ORIGIN}`);
+    sites.write(['MSET', 'a', 5, 'b', 5]);
+    const tool = await archive('old', source.nodes[1]);
+    t.match(tool.lines.join(), 'has only one group, with the slots 8192-16383');
+    const database = tool.restored().database(0);
+    t.same([tool.bases.length, database.size, Number(database.peek('a'))], [1, 1, 5]);
+    tool.kill();
+    t.match(
+      (await archive('old', sites.standby.nodes[0])).failure?.message,
+      /is not in the cluster.*--new-base/,
+    );
+  },
+);
+
+t.test('an archive ends when a source below level 4 is sharded', async (t) => {
+  const { sites, source, pass, archive } = start([1], ['--raft.max-feature-level', '3']);
+  const tool = await archive('all', source.nodes[0]);
+  sites.addGroup(1);
+  source.move(0, 1, '0-8000');
+  await pass(2000);
+  t.match(tool.failure?.message, /has been sharded.*--one-group/);
+  t.equal(tool.restored().size, 3);
+});
+
+t.test('follow --all prints a transaction as one line, and resumes at another group', async (t) => {
+  const { sites, source, pass, admin } = start([1, 1]);
+  const follow = (i, ...words) =>
+    admin(['follow', '--from', addressOf(source.nodes[i]), ...words], 1500);
+  const printed = ({ lines }) =>
+    lines.filter((line) => line.startsWith('{')).map((line) => JSON.parse(line));
+  const first = await follow(0, '--all');
+  sites.write(['MSET', 'a', 7, 'b', 8]);
+  await pass(500);
+  source.move(0, 1, '0-3999');
+  await pass(500);
+  const [{ position }, ...writes] = printed(first);
+  const resumed = printed(await follow(1, '--after', position));
+  for (const lines of [writes, resumed])
+    t.same(
+      lines.map(({ effects }) => effects.map(({ command }) => command.slice(1).join()).sort()),
+      [['a,7', 'b,8']],
+    );
+});
