@@ -410,6 +410,23 @@ tests:
             exp_annotations: { summary: "a has lost the Redis that it follows." }
   - interval: 1m
     input_series:
+      - { series: 'balsa_source_cut_age_seconds{job="standby",instance="a"}', values: 1x29 45x30 }
+      - { series: 'balsa_replica_cut_age_seconds{job="balsa",instance="b"}', values: 1x29 }
+    alert_rule_test:
+      - { alertname: BalsaCopyBehind, eval_time: 29m }
+      - { alertname: BalsaCopyGone, eval_time: 29m }
+      - alertname: BalsaCopyBehind
+        eval_time: 42m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: standby }
+            exp_annotations: { summary: "A disaster would cost standby the last 45s of writes. Run balsa-admin cluster status at both sites." }
+      - alertname: BalsaCopyGone
+        eval_time: 42m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: balsa }
+            exp_annotations: { summary: "No standby or archive follows balsa any more. Start it, and read its log." }
+  - interval: 1m
+    input_series:
       - { series: 'balsa_source_state{job="balsa",instance="a",state="halted"}', values: 0x29 1x30 }
     alert_rule_test:
       - { alertname: BalsaSourceHalted, eval_time: 29m }
