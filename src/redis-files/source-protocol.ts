@@ -13,6 +13,9 @@ const MARK_BYTES = 40;
 /** Valkey sends the deadlines of hash fields only to a replica of this version. Redis refuses the option. */
 const VALKEY_VERSION = '9.0.0';
 
+/** A balsa sends a copy of its whole cluster something every second, so after this long it is gone. */
+export const CLUSTER_SILENCE_MS = 10_000;
+
 export type { Position };
 
 export interface Greeting {

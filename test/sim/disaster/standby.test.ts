@@ -105,6 +105,17 @@ t.test('while a group of the source is down, the last cut ages and stays whole',
   t.equal(sites.info().source_sync_full, '1');
 });
 
+t.test('another node stands in for one that has frozen', async (t) => {
+  const sites = new Sites(SEED, [3, 1], [1]);
+  const frozen = sites.source.nodes[1];
+  sites.follow(0, frozen.address);
+  sites.source.pass(2000);
+  frozen.machine.pause(100_000);
+  sites.write(['MSET', 'a', 1, 'b', 2]);
+  sites.source.pass(13_000);
+  t.same(sites.connect(sites.standby).call('MGET', 'a', 'b'), ['1', '2']);
+});
+
 t.test('a REPLICAOF for each pair of groups makes one standby', async (t) => {
   const sites = new Sites(SEED, [1, 1], [1, 1]);
   sites.write(...KEYS);

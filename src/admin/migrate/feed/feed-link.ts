@@ -1,5 +1,6 @@
 import type { Coverage } from '../../../commands/feed/local-replicas.ts';
 import {
+  CLUSTER_SILENCE_MS,
   type Position,
   SourceError,
   type SourceEvents,
@@ -63,12 +64,17 @@ export class FeedLink implements SourceEvents {
         connected: () => protocol.greet(),
         data: (chunk) => {
           this.#attempt(() => protocol.receive(chunk));
-          this.#silentUntil = world.clock.monotonic() + SILENCE_MS;
+          this.#silentUntil = world.clock.monotonic() + this.#patience;
         },
         closed: (error) => this.#end(new Broken(error?.message ?? 'it has closed the connection')),
       },
     );
     this.#timer = world.timers.after(ACK_MS, () => this.#tick());
+  }
+
+  get #patience(): number {
+    const hasCuts = this.#reader !== null && this.#sink.position?.cursor !== undefined;
+    return hasCuts ? CLUSTER_SILENCE_MS : SILENCE_MS;
   }
 
   send(bytes: Buffer): void {
@@ -154,7 +160,7 @@ export class FeedLink implements SourceEvents {
   #tick(): void {
     const { clock, timers } = this.#login.world;
     this.#timer = timers.after(ACK_MS, () => this.#tick());
-    if (this.#isPaused) this.#silentUntil = clock.monotonic() + SILENCE_MS;
+    if (this.#isPaused) this.#silentUntil = clock.monotonic() + this.#patience;
     if (clock.monotonic() > this.#silentUntil) this.#end(new Broken('it does not answer'));
     // The source drops a replica that is silent.
     else if (this.#isSyncing) this.#report();

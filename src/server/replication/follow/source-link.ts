@@ -32,7 +32,7 @@ import { Backlog, SpoolFile } from './backlog.ts';
 import type { FollowHost } from './follow-host.ts';
 import { fullSync, type Proposed } from './full-sync.ts';
 import { isOneOfSeveral, lostSlots, wantedScope } from './scope.ts';
-import { standIns } from './stand-ins.ts';
+import { silenceLimit, standIns } from './stand-ins.ts';
 import { OwnLog, type StepSink } from './step-sink.ts';
 import { StreamCutter } from './stream-cutter.ts';
 
@@ -277,7 +277,10 @@ export class SourceLink implements SourceEvents {
   look(state: FollowState): void {
     const now = this.#host.now();
     if (this.#isPaused) this.heardAt = now;
-    const patience = this.#isConnected ? 1000 * this.#host.settings.replTimeout : CONNECT_MS;
+    const limit = this.state === 'sync' ? Number.POSITIVE_INFINITY : silenceLimit(state);
+    const patience = this.#isConnected
+      ? Math.min(1000 * this.#host.settings.replTimeout, limit)
+      : CONNECT_MS;
     if (now - this.heardAt > patience) this.#disconnect(`silent for ${patience / 1000} s`);
     if (this.#cutter === null || this.failure !== null) {
       this.#work();

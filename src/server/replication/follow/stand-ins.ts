@@ -1,7 +1,7 @@
 import { splitAddress } from '../../../base/address.ts';
 import type { Coverage } from '../../../commands/feed/local-replicas.ts';
 import { type FollowState, sourceName } from '../../../commands/follow/state.ts';
-import { SourceError } from '../../../redis-files/source-protocol.ts';
+import { CLUSTER_SILENCE_MS, SourceError } from '../../../redis-files/source-protocol.ts';
 import type { Reply } from '../../../resp/reply.ts';
 import type { Address } from '../../../world/world.ts';
 
@@ -11,6 +11,13 @@ const MAX_MEMBERS = 32;
 
 function parsed(members: readonly string[]): Address[] {
   return members.flatMap((member) => splitAddress(member) ?? []);
+}
+
+/** The milliseconds of silence after which another node is tried, whatever `repl-timeout` allows. */
+export function silenceLimit({ coverage, members = [] }: FollowState): number {
+  return coverage?.scope === 'cluster' && members.length > 1
+    ? CLUSTER_SILENCE_MS
+    : Number.POSITIVE_INFINITY;
 }
 
 /** Where the source is looked for, in turn. */
