@@ -27,6 +27,8 @@ export interface FeedState {
   wholeUntil?: number;
   /** Where a move has given the group its first slots. */
   joins?: readonly { readonly move: string; readonly offset: number }[];
+  /** The offset behind the last move whose keys were left out. Replicas of the group cannot pass it. */
+  abridgedAt?: number;
   /** All members keep their backlog from this offset on. */
   neededFrom?: number | null;
 }
@@ -45,8 +47,8 @@ export interface FeedRecorder extends KeyObserver {
   ping(message: string): void;
   /** Sends what is recorded, so that the rest of the entry comes in another transaction. */
   endBlock(): void;
-  /** The kind of slot entry that has changed the map; empty if none has. */
-  mapChange: string;
+  /** The slot operation that has changed the map; null if none has. */
+  mapChange: { readonly kind: string; readonly piece?: { readonly clock: number } } | null;
 }
 
 /** One observer that tells two; null if there is none. */

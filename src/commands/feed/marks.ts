@@ -22,6 +22,10 @@ export interface MoveMark {
   readonly slots: readonly SlotRange[];
   /** Only in a `release`. */
   readonly target?: string | undefined;
+  /** So many of its first keys may expire on the way. Undefined: others may change too. */
+  readonly expiring?: number | undefined;
+  /** The batch is too large for the feed, which has only those keys. */
+  readonly isAbridged?: boolean;
   /** Only if the batch has slot 0. */
   readonly definitions?: Definitions | undefined;
 }

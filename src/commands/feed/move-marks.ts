@@ -9,7 +9,8 @@ import { type EpochRange, type SlotState, served } from '../../slots/state.ts';
 import { namesWith } from '../definitions/stamps.ts';
 import { LIBRARY } from '../scripting/libraries.ts';
 import { SEARCH_ITEM } from '../search/item-names.ts';
-import { type Mark, type MoveMark, sendApart } from './marks.ts';
+import { type Mark, type MoveMark, sendApart, sendMark } from './marks.ts';
+import { sendMovedKeys } from './moved-keys.ts';
 import type { Recorder } from './recorder.ts';
 import { sendSlotChanges } from './slot-effects.ts';
 
@@ -27,13 +28,27 @@ export function sendNewMap(recorder: Recorder, before: SlotView | null): void {
   }
   noteSharding(feed, before, slots);
   const mark = slots === null ? null : markOf(recorder, before?.state, slots.state);
-  if (mark === null) return;
+  if (mark?.kind === 'slots') sendApart(keyspace, mark, sendKeys);
+  else if (mark !== null) sendMove(recorder, feed, before, mark);
+}
+
+function sendMove(
+  recorder: Recorder,
+  feed: FeedState,
+  before: SlotView | null,
+  mark: MoveMark,
+): void {
+  recorder.endBlock();
   if (mark.kind === 'take' && before !== null && served(before.state).length === 0) {
     const join = { move: mark.id, offset: feed.offset };
     feed.joins = [...(feed.joins ?? []), join].slice(-MAX_JOINS);
     feed.neededFrom ??= feed.offset;
   }
-  sendApart(keyspace, mark, sendKeys);
+  const releasedAt = recorder.mapChange?.piece?.clock ?? before?.state.departure?.clock;
+  const sent = sendMovedKeys(recorder, before, releasedAt);
+  sendMark(recorder.keyspace, { ...mark, ...sent });
+  recorder.endBlock();
+  if (sent.isAbridged) feed.abridgedAt = feed.offset;
 }
 
 function noteSharding(feed: FeedState, before: SlotView | null, after: SlotView | null): void {
@@ -45,7 +60,11 @@ function noteSharding(feed: FeedState, before: SlotView | null, after: SlotView 
 }
 
 /** Null: the group serves the same slots as before. */
-function markOf(recorder: Recorder, before: SlotState | undefined, after: SlotState): Mark | null {
+function markOf(
+  recorder: Recorder,
+  before: SlotState | undefined,
+  after: SlotState,
+): MoveMark | (Mark & { kind: 'slots' }) | null {
   const had = before === undefined ? ALL_SLOTS : served(before);
   const slots = normalized(served(after));
   const [gained] = without(served(after), had);
@@ -57,12 +76,13 @@ function markOf(recorder: Recorder, before: SlotState | undefined, after: SlotSt
     definitions: first === 0 ? definitionsOf(recorder.keyspace) : undefined,
   });
   const [released] = after.departure?.slots ?? [];
-  if (recorder.mapChange === 'release' && released !== undefined)
+  if (recorder.mapChange?.kind === 'release' && released !== undefined)
     return { ...move('release', released, 0), target: after.departure?.target };
   if (hasLost) return { kind: 'slots', slots };
   if (gained === undefined) return null;
-  if (recorder.mapChange === 'piece') return move('take', gained, 1);
-  const isBack = recorder.mapChange === 'news' && overlap([gained], before?.departure?.slots ?? []);
+  if (recorder.mapChange?.kind === 'piece') return move('take', gained, 1);
+  const isBack =
+    recorder.mapChange?.kind === 'news' && overlap([gained], before?.departure?.slots ?? []);
   return isBack ? move('return', gained, 2) : { kind: 'slots', slots };
 }
 

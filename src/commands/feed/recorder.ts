@@ -46,7 +46,7 @@ export class Recorder implements FeedRecorder, Call {
   readonly expiredNames: string[] = [];
   /** The entry asks for a PING even if it has no effect, for acknowledgements, or for SELECT 0. */
   wants: 'ping' | 'acks' | 'select' | null = null;
-  mapChange = '';
+  mapChange: FeedRecorder['mapChange'] = null;
   /** Takes what {@link out} holds. */
   onBlock: () => void = () => {};
   // The call. It is reused, as commands with effects do not run each other.
@@ -85,7 +85,7 @@ export class Recorder implements FeedRecorder, Call {
   reset(): void {
     this.out.reset();
     this.wants = null;
-    this.mapChange = '';
+    this.mapChange = null;
     this.request = null;
     this.reply = null;
   }

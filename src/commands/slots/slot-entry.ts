@@ -254,7 +254,7 @@ function store(keyspace: Keyspace, next: SlotState, operation: SlotOperation): v
   const isChecked = keyspace.level > SECOND_LEVEL && before !== undefined;
   const state = isChecked ? tidied(next) : next;
   if (isChecked) assertChange(before, state, licenceOf(before, operation));
-  if (keyspace.recorder !== null) keyspace.recorder.mapChange = operation.kind;
+  if (keyspace.recorder !== null) keyspace.recorder.mapChange = operation;
   setMap(keyspace, state);
 }
 

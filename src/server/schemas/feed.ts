@@ -13,6 +13,7 @@ import {
   tuple,
 } from './shapes.ts';
 
+const MAX_PLACES = 4096;
 const RANGES = list(object({ first: SLOT, last: SLOT }));
 const RULE = { anyOf: [object({ slot: SLOT, db: COUNT }), object({ slot: SLOT, prefix: STRING })] };
 const SCOPE = { slots: RANGES, rules: list(RULE) };
@@ -26,7 +27,12 @@ export const FEED_MARK: Schema = {
     object({ kind: { const: 'decide' }, id: STRING, writers: list(STRING) }),
     object(
       { kind: { enum: ['release', 'take', 'return'] }, id: STRING, slots: RANGES },
-      { target: STRING, definitions: list(tuple(STRING, STRING)) },
+      {
+        target: STRING,
+        expiring: COUNT,
+        isAbridged: FLAG,
+        definitions: list(tuple(STRING, STRING)),
+      },
     ),
     object({ kind: { const: 'scope' }, ...SCOPE }),
     object({ kind: { const: 'rules' } }),
@@ -39,6 +45,7 @@ export const FEED_CURSOR: Schema = object({
   time: COUNT,
   places: list(
     object({ group: STRING, id: STRING, offset: COUNT, defines: FLAG, moved: list(COUNT) }),
+    MAX_PLACES,
   ),
 });
 

@@ -4,6 +4,7 @@ import { Prng } from '../../../src/base/prng.ts';
 import { randomSequence } from '../../conformance/sequence.ts';
 import { everyType, LIBRARY } from '../../redis-files/fixture.ts';
 import { SEED } from '../../support/seed.ts';
+import { catchUp, contentOf, SimReplica } from '../feed/sim-replica.ts';
 import { Sites } from './sites.ts';
 
 const FAMILIES = 'string bitmap geo hash hyperloglog list set sorted-set stream'.split(' ');
@@ -100,3 +101,35 @@ t.test('every type, functions and indexes, through moves of slot 0', async (t) =
   ]);
   t.equal(sites.info().source_sync_full, '1');
 });
+
+t.test(
+  'a slot that is too large for the feed moves without a new copy, while its keys expire',
+  async (t) => {
+    const sites = following([1, 1], [1]);
+    const { source } = sites;
+    const replica = new SimReplica(source.groups[1], [source.nodes[1].address]);
+    const large = ['{b}1', '{b}2', '{b}3'];
+    const counters = Array.from({ length: 300 }, (_, i) => `{b}counter:${i}`);
+    sites.write(...large.map((key, i) => ['SETRANGE', key, i === 0 ? 2 ** 25 : 9, 'x']));
+    sites.write(...counters.map((key, i) => ['SET', key, 5, 'PX', 2000 + 20 * i]));
+    const client = source.client(source.nodes[0]);
+    client.send(['RAFT.SLOTS', 'MOVE', source.id(1), '3300'], () => {});
+    source.groups[0].until(
+      'the release',
+      () => source.view(source.nodes[0]).state.departure !== null,
+    );
+    source.nodes[1].machine.pause(2500);
+    source.pass(2500);
+    source.settle();
+    const counts = sites.write(
+      ...counters.map((key) => ['INCR', key]),
+      ['DEL', large[0]],
+      ...counters.map((key) => ['PERSIST', key]),
+    );
+    t.ok(counts.includes(6) && counts[0] === 1, 'some keys have expired on the way');
+    t.same(...sites.compared());
+    t.equal(sites.info().source_sync_full, '1');
+    const own = contentOf(catchUp(source.groups[1], replica));
+    t.same(contentOf(replica.keyspace), own, 'a replica of the target has started over');
+  },
+);

@@ -18,7 +18,7 @@ const MAX_UNEXPLAINED = 10_000;
 interface FeedSetup {
   readonly host: FeedHost;
   readonly from: Cursor;
-  /** The most bytes of the groups' feeds that may wait here for a missing part. */
+  /** The most bytes of a group's feed that may wait here for a missing part. */
   readonly limit: number;
   /** False while the reader has not taken what it was sent. */
   hasRoom(): boolean;
@@ -134,7 +134,7 @@ export class ClusterFeed {
     if (isReading || isOpen) this.#explainedAt = now;
     const what = 'a part of a transaction or a slot move';
     if (now - this.#explainedAt > MAX_UNEXPLAINED) throw new FeedGap(`no group's feed has ${what}`);
-    const held = [...feeds.values()].reduce((sum, { parsed, merged }) => sum + parsed - merged, 0);
+    const held = Math.max(...[...feeds.values()].map(({ parsed, merged }) => parsed - merged));
     if (held > this.#setup.limit)
       throw new FeedGap(`${held} bytes wait for ${what}. Raise repl-backlog-size`);
     return isReading ? 0 : Math.min(CUT_INTERVAL, Math.max(MIN_DELAY, waited / 2));

@@ -86,14 +86,24 @@ function confined(effect: Effect): Effect {
 /** What has become of the keys of a batch of slots: some have expired, and deadlines may be shifted. */
 export function moveEffects(release: Block, take: Block): readonly Effect[] {
   const nameOf = (effect: Effect): string => `${effect.db} ${wordsOf(effect).string(1)}`;
-  const deletions = new Map(effectsOf(release).map((effect) => [nameOf(effect), effect]));
+  const [left, arrived] = [release.tie as MoveMark, take.tie as MoveMark];
+  if (arrived.isAbridged && left.expiring === undefined)
+    throw new FeedGap('a slot that is too large for the feed has moved while hash fields expired');
+  const deleted = effectsOf(release).slice(0, arrived.isAbridged ? left.expiring : undefined);
+  if (left.isAbridged && arrived.expiring === undefined)
+    throw new FeedGap('a slot that is too large for the feed has taken long to move');
+  const deletions = new Map(deleted.map((effect) => [nameOf(effect), effect]));
   const changes = effectsOf(take).filter((effect) => {
-    const wasThere = deletions.delete(nameOf(effect));
+    deletions.delete(nameOf(effect));
     const words = wordsOf(effect);
-    return !(wasThere && words.count === 3 && words.is(0, 'SET'));
+    // A string without a deadline cannot have changed.
+    return !(words.count === 3 && words.is(0, 'SET'));
   });
-  const [before, after] = [release, take].map(({ tie }) => (tie as MoveMark).definitions);
-  return [...deletions.values(), ...changes, ...definitionChanges(before, after)];
+  return [
+    ...deletions.values(),
+    ...changes,
+    ...definitionChanges(left.definitions, arrived.definitions),
+  ];
 }
 
 /** Deletions come first, because a function may have moved to another library. */

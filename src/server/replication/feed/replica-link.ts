@@ -72,6 +72,8 @@ export class ReplicaLink extends ReplicaConnection<{ readonly time: number }> {
     if (outflow === null || this.phase === 'closed') return;
     if (outflow.feed !== entries.usable(replica)) this.drop('its stream has ended here');
     else if (this.#hasLostCoverage()) this.drop('it must reconnect, since the slots have changed');
+    else if (outflow.offset < (outflow.feed.state.abridgedAt ?? 0))
+      this.drop('a slot that is too large for the stream has moved');
     else if (!this.#understands(outflow.feed, outflow.offset)) this.drop(FIELD_TTLS);
     else if (this.phase === 'online') {
       const bytes = outflow.send(connection.socket);
@@ -138,6 +140,7 @@ export class ReplicaLink extends ReplicaConnection<{ readonly time: number }> {
     const { offset } = from;
     if (feed === null || feed.state.id !== this.#id) return false;
     if (!feed.backlog.has(offset) || !this.#understands(feed, offset)) return false;
+    if (offset < (feed.state.abridgedAt ?? 0)) return false;
     const isWhole = this.setup.wishes.coverage?.scope === 'cluster';
     if (isWhole && offset < (feed.state.wholeFrom ?? 0)) return false;
     syncs.partialOk++;
