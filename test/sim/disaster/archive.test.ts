@@ -141,3 +141,28 @@ t.test('follow --all prints a transaction as one line, and resumes at another gr
       [['a,7', 'b,8']],
     );
 });
+
+t.test('the address of a removed node may come to have another cluster', async (t) => {
+  const { sites, source, pass, archive, admin } = start([1, 1]);
+  const [first, second] = source.nodes;
+  const tool = await archive('all', first);
+  sites.follow();
+  await pass(2000);
+  const removal = await admin(['cluster', 'remove', addressOf(second), source.id(0)], 60_000);
+  t.match(removal.lines.join(), 'waiting until standbys and archives');
+  await pass(5000);
+  second.crash('kill');
+  if (first.machine.running) first.crash('kill');
+  first.restart();
+  await pass(2000);
+  source.groups[0].form('f'.repeat(32));
+  source.must(first, 'MSET', 'a', 0, 'b', 0, 'c', 0);
+  await pass(4000);
+  second.restart();
+  await pass(2000);
+  source.must(second, 'INCR', 'a');
+  await pass(4000);
+  t.match(tool.lines.join(), 'is not in the cluster');
+  t.same([tool.bases.length, Number(tool.restored().database(0).peek('a'))], [1, 2]);
+  t.same(sites.connect(sites.standby).call('MGET', 'a', 'b'), ['2', '2']);
+});

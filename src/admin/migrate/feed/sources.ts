@@ -2,7 +2,6 @@ import { addressText, splitAddress } from '../../../base/address.ts';
 import type { Coverage } from '../../../commands/feed/local-replicas.ts';
 import { SourceError } from '../../../redis-files/source-protocol.ts';
 import type { Address } from '../../../world/world.ts';
-import { AdminError } from '../../tools.ts';
 import { areOfOneCluster, clusterName, type Origin } from '../archive/origin.ts';
 
 const MAX_MEMBERS = 32;
@@ -50,20 +49,20 @@ export class Sources {
 
   /**
    * Returns the members to remember. Throws if the current address has another cluster, unless that has
-   * replaced the one that was followed, as a restore does.
+   * taken the place of the one that was followed, as a restore does.
    */
   met(coverage: Coverage | undefined, told: readonly string[], remote: Address): readonly string[] {
     const known = this.#cluster;
     const isGiven = this.#given.includes(this.current);
     const isOther =
       known !== null && (coverage === undefined ? !isGiven : !areOfOneCluster(known, coverage));
-    if (isOther && !(isGiven && this.hasAnswered && this.haveAllFailed)) {
-      const text = `it is not in ${clusterName(known)}, which was followed so far`;
-      throw isGiven && !this.hasAnswered
-        ? new AdminError(
-            `cannot follow ${addressText(this.current)}: ${text}. Use another folder, or --new-base`,
-          )
-        : new SourceError(text);
+    if (isOther) {
+      const hasItsPlace =
+        known.members.length === 0 || known.members.some((one) => told.includes(one));
+      if (!(isGiven && hasItsPlace && this.hasAnswered && this.haveAllFailed))
+        throw new SourceError(
+          `it is not in ${clusterName(known)}, which was followed so far. To archive it, use another folder or --new-base`,
+        );
     }
     // Behind a tunnel or a balancer the nodes' own addresses would bypass it, or lead to other servers.
     const own = [...told, coverage?.address];

@@ -38,14 +38,25 @@ export function standIns(
 ): readonly string[] {
   const members = parsed(told).slice(0, MAX_MEMBERS).map(sourceName).sort();
   const name = sourceName(address);
+  const known = state.coverage?.scope === 'cluster' ? state.coverage.groups : null;
+  const isOfCluster = coverage?.groups.some((id) => known?.includes(id)) === true;
   if (name === sourceName(state)) {
+    const { members: last = [] } = state;
+    // The node has left its cluster, and the address is reused. A restore has the old members' addresses.
+    if (
+      known !== null &&
+      !isOfCluster &&
+      last.length > 0 &&
+      !last.some((one) => one === name || members.includes(one))
+    )
+      throw new SourceError(
+        'it is in another cluster now. To follow that, send REPLICAOF NO ONE first',
+      );
     // Behind a tunnel or a balancer the nodes' own addresses would bypass it, or lead to other servers.
     const own = [...members, coverage?.address];
     return own.includes(name) || own.includes(sourceName(remote)) ? members : [];
   }
-  const isOfCluster = coverage?.scope === 'cluster' && state.coverage?.scope === 'cluster';
-  if (isOfCluster && coverage.groups.some((id) => state.coverage?.groups.includes(id)))
-    return members;
+  if (isOfCluster && coverage?.scope === 'cluster') return members;
   if (members.some((member) => member !== name && state.members?.includes(member))) return members;
   throw new SourceError(`it is no longer in one group with ${sourceName(state)}`);
 }

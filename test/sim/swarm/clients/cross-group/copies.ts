@@ -146,7 +146,12 @@ function restart(run: Run, tool: SimArchive): void {
   const { address } = leadersOf(run)[0] ?? run.fleet.groups[0].nodes[0];
   const password = run.scenario.settings['requirepass'];
   tool.kill();
-  tool.start(address, { password, isNewBase: /--new-base/.test(failure?.message) });
+  tool.start(address, {
+    password,
+    isNewBase:
+      failure !== null &&
+      tool.lines.concat(failure.message).some((line) => line.includes('another folder')),
+  });
 }
 
 function checkRestores(run: Run, tool: SimArchive): void {
