@@ -29,6 +29,8 @@ export interface FeedState {
   joins?: readonly { readonly move: string; readonly offset: number }[];
   /** The offset behind the last move whose keys were left out. Replicas of the group cannot pass it. */
   abridgedAt?: number;
+  /** On a standby: the last time of its source that has begun a second. */
+  relayedAt?: number;
   /** All members keep their backlog from this offset on. */
   neededFrom?: number | null;
 }

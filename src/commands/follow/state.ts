@@ -62,6 +62,11 @@ export function followState({ programs, isFollowing }: Keyspace): FollowState | 
   return typeof text === 'string' ? (JSON.parse(text) as FollowState) : null;
 }
 
+/** Up to which time the dataset has its source's writes; null: it follows none that tells. */
+export function sourceTime(keyspace: Keyspace): number | null {
+  return followState(keyspace)?.position?.time ?? null;
+}
+
 /** Null: the cluster takes writes again. */
 export function setFollowState(keyspace: Keyspace, state: FollowState | null): void {
   keyspace.isFollowing = state !== null;

@@ -2,6 +2,7 @@ import { crc32c } from '../../../raftlog/index.ts';
 import { FEED_FORMAT } from '../../commands/feed/effect-writer.ts';
 import { sendNewMap } from '../../commands/feed/move-marks.ts';
 import { Recorder } from '../../commands/feed/recorder.ts';
+import { sourceTime } from '../../commands/follow/state.ts';
 import type { FeedState } from '../../keyspace/feed.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { encodeCommand } from '../../resp/command-encoder.ts';
@@ -62,9 +63,13 @@ export class RunningFeed {
     const { state, recorder } = this;
     const { out, wants } = recorder;
     const isNewSecond = clock - (clock % SECOND) > state.pingedAt;
-    if (isNewSecond && (out.count > 0 || wants === 'ping')) {
+    // A copy of a standby is no more recent than that standby.
+    const relayed = recorder.keyspace.isFollowing ? sourceTime(recorder.keyspace) : null;
+    const hasNews = relayed !== null && relayed - (relayed % SECOND) > (state.relayedAt ?? 0);
+    if (hasNews) state.relayedAt = relayed;
+    if (hasNews || (isNewSecond && (out.count > 0 || wants === 'ping'))) {
       state.pingedAt = clock;
-      this.#append(encodeCommand(['PING', String(clock)]));
+      this.#append(encodeCommand(['PING', String(relayed ?? clock)]));
     }
     if (out.count > 1) this.#append(MULTI);
     this.#append(out.buffer, out.length);

@@ -51,14 +51,14 @@ export const FEED_CURSOR: Schema = object({
 
 export const FEED_COVERAGE: Schema = object(
   { scope: { enum: ['cluster', 'group'] }, slots: RANGES, groups: list(STRING) },
-  { address: STRING },
+  { address: STRING, follows: list(STRING) },
 );
 
 export const FEED_FACTS: Schema = object({
   id: STRING,
   ...fields(COUNT, 'end markedAt applied snapshot'),
   time: NUMBER,
-  openFor: nullable(NUMBER),
+  ...fields(nullable(NUMBER), 'openFor sourceTime'),
   isCopying: FLAG,
 });
 

@@ -10,7 +10,7 @@ export const ACCOUNTS = Array.from({ length: 30 }, (_, i) => `account:${i}`);
 export const sumOf = (values) => values.reduce((sum, value) => sum + Number(value ?? 0), 0);
 
 /** A single group is not sharded. */
-function site(simulation, sizes, first, options = []) {
+export function site(simulation, sizes, first, options = []) {
   const cluster = new ShardedCluster(simulation, [...STANDALONE, ...options], first);
   if (sizes.length > 1) return cluster.form(sizes);
   cluster.start(sizes[0]).form(`${first}`.padEnd(32, 'c'));

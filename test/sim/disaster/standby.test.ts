@@ -3,7 +3,7 @@ import t from 'tap';
 import { Dataset } from '../../redis-files/fixture.ts';
 import { SEED } from '../../support/seed.ts';
 import { FakeSource } from '../follow/fake-source.ts';
-import { ACCOUNTS, Sites, sumOf } from './sites.ts';
+import { ACCOUNTS, Sites, site, sumOf } from './sites.ts';
 
 const KEYS = Array.from({ length: 200 }, (_, i) => ['SET', `key:${i}`, i]);
 
@@ -160,6 +160,30 @@ t.test('on the standalone port, all groups follow one Redis', async (t) => {
   sites.standby.must(sites.standby.nodes[0], 'REPLICAOF', '10.9.9.9', 1);
   t.match(client.call('REPLICAOF', 'NO', 'ONE'), /^-ERR group \w+ follows 10.9.9.9:1 on its own/);
 });
+
+for (const sizes of [[1], [1, 1]]) {
+  t.test(
+    `a copy of a standby of ${sizes.length} groups is as old as that, and a cycle is refused`,
+    async (t) => {
+      const sites = new Sites(SEED, [1], sizes);
+      const { host, port } = sites.standby.nodes[0].address;
+      const third = sites.connect(site(sites.simulation, [1], 200));
+      sites.follow();
+      sites.source.pass(1000);
+      third.call('REPLICAOF', host, port);
+      sites.write(['MSET', 'a', 1, 'b', 2], ['REPLICAOF', host, port]);
+      sites.source.pass(2000);
+      t.match(
+        sites.connect(sites.source).info('replication').source_problem,
+        'it follows this cluster',
+      );
+      sites.source.nodes[0].crash('kill');
+      sites.source.pass(5500);
+      t.same(third.call('MGET', 'a', 'b'), ['1', '2']);
+      t.match(third.info('replication').source_cut_age_seconds, /^[56]\b/);
+    },
+  );
+}
 
 const OLD = ['--raft.max-feature-level', '3'];
 for (const [name, ...options] of [

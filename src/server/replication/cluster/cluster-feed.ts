@@ -114,7 +114,10 @@ export class ClusterFeed {
       if (feed.received === end) behind.delete(feed);
     }
     if (!merger.isPlanned) {
-      merger.plan(Math.min(...readings.map(({ time, shift }) => time + shift)), behind);
+      merger.plan(
+        Math.min(...readings.map((one) => one.sourceTime ?? one.time + one.shift)),
+        behind,
+      );
       this.#plan = { at: now, requested };
       this.#explainedAt = now;
     }

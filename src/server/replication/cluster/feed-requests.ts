@@ -1,4 +1,5 @@
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
+import { sourceTime } from '../../../commands/follow/state.ts';
 import type { LocalReplication } from '../../../commands/load/local-replication.ts';
 import type { RunningFeed } from '../../../replica/feed/feed.ts';
 import type { Replica } from '../../../replica/replica.ts';
@@ -40,6 +41,8 @@ export interface FeedFacts {
   /** The index of the snapshot that is being written; 0: none is. */
   readonly snapshot: number;
   readonly time: number;
+  /** On a standby: the time of its own last cut. */
+  readonly sourceTime: number | null;
   /** The age in ms of its oldest write lock or released batch; null: it has neither. */
   readonly openFor: number | null;
   readonly isCopying: boolean;
@@ -142,6 +145,7 @@ export class FeedRequests {
       applied,
       snapshot: snapshots.checkpoints.inProgress?.index ?? 0,
       time,
+      sourceTime: sourceTime(keyspace),
       openFor: oldest === null ? null : time - oldest,
       isCopying: this.#host.groups.moves.isCopying,
     };

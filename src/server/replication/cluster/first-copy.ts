@@ -169,7 +169,7 @@ export class FirstCopy implements ExportedKeys {
       this.#fail(new ErrorReply(`ERR ${part.describe('an export')}`));
     else if (part.id !== before?.id || part.markedAt !== before.markedAt) this.#fail(MISFIT);
     else {
-      this.#parts.set(group, { ...part, time: part.time + before.shift });
+      this.#parts.set(group, { ...part, time: before.sourceTime ?? part.time + before.shift });
       if (this.#parts.size === this.#setup.groups.length) this.#complete();
     }
   }

@@ -1,5 +1,6 @@
 import { NO_NODE } from '../../../base/ids.ts';
 import { notNow } from '../../../commands/feed/psync.ts';
+import { sourceTime } from '../../../commands/follow/state.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import type { RunningFeed } from '../../../replica/feed/feed.ts';
 import type { Args } from '../../../resp/args.ts';
@@ -91,7 +92,7 @@ export class ReplicaLink extends ReplicaConnection<{ readonly time: number }> {
       this.drop(`it is ${outflow.unsent} bytes behind (client-output-buffer-limit)`);
     const isCurrent = this.phase === 'online' && replica.leader !== NO_NODE;
     if (isCurrent && wishes.coverage?.scope === 'cluster')
-      this.expect({ time: host.world.clock.wall() });
+      this.expect({ time: sourceTime(replica.keyspace) ?? host.world.clock.wall() });
   }
 
   override closed(): void {

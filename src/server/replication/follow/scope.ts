@@ -3,6 +3,8 @@ import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import type { Coverage, WantedScope } from '../../../commands/feed/local-replicas.ts';
 import type { FollowState } from '../../../commands/follow/state.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
+import { SourceError } from '../../../redis-files/source-protocol.ts';
+import type { Replica } from '../../../replica/replica.ts';
 import { formatRanges, without } from '../../../slots/ranges.ts';
 
 /** Whether other groups have some of this cluster's keys. */
@@ -28,4 +30,10 @@ export function lostSlots(had: Coverage | undefined, offered: Coverage | undefin
     `its slots ${lost.slice(0, 200)} have moved to another group, and this copy is kept. Once both sites are at ` +
     'feature level 4, REPLICAOF with its address follows all its groups'
   );
+}
+
+/** Throws if the source is this cluster's standby, since each would replace the other's data for ever. */
+export function refuseCycle({ keyspace, clusterId }: Replica, offered: Coverage | undefined): void {
+  if (offered?.follows?.includes(keyspace.slots?.state.self ?? clusterId) === true)
+    throw new SourceError('it follows this cluster. Send REPLICAOF NO ONE to one of the two');
 }

@@ -31,7 +31,7 @@ import { AllLogs } from './all-groups/all-logs.ts';
 import { Backlog, SpoolFile } from './backlog.ts';
 import type { FollowHost } from './follow-host.ts';
 import { fullSync, type Proposed } from './full-sync.ts';
-import { isOneOfSeveral, lostSlots, wantedScope } from './scope.ts';
+import { isOneOfSeveral, lostSlots, refuseCycle, wantedScope } from './scope.ts';
 import { silenceLimit, standIns } from './stand-ins.ts';
 import { OwnLog, type StepSink } from './step-sink.ts';
 import { StreamCutter } from './stream-cutter.ts';
@@ -204,6 +204,7 @@ export class SourceLink implements SourceEvents {
       told,
       offer,
     );
+    refuseCycle(this.#replica, offer);
     const why = lostSlots(this.#state.coverage, offer);
     if (why !== null) {
       this.#halt(why);
