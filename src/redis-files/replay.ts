@@ -2,7 +2,12 @@ import { asUnixMs } from '../base/ids.ts';
 import { refusalOf } from '../commands/budget.ts';
 import { arityError } from '../commands/command-table.ts';
 import { resolveForSource } from '../commands/follow/source-stream.ts';
-import { hasFailed, namesDeadline, withoutIdleLimit } from '../commands/load/source-command.ts';
+import {
+  deliveryTime,
+  hasFailed,
+  namesDeadline,
+  withoutIdleLimit,
+} from '../commands/load/source-command.ts';
 import type { Renames } from '../commands/policy/renames.ts';
 import { isAboutIndexes } from '../commands/search/replication/changes.ts';
 import { demand } from '../keyspace/rdb/malformed.ts';
@@ -136,7 +141,12 @@ export class Replay {
       if (name !== 'ping') this.#refuse(given, offset, null);
     } else {
       const args = withoutIdleLimit(name, given);
-      scratch.begin(this.#db, namesDeadline(name, args) ? NO_TIME : asUnixMs(this.#setup.now));
+      scratch.begin(
+        this.#db,
+        namesDeadline(name, args)
+          ? NO_TIME
+          : asUnixMs(Math.max(this.#setup.now, deliveryTime(name, args))),
+      );
       const request = command.parse(args);
       let reply: unknown;
       try {

@@ -1,3 +1,4 @@
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
@@ -8,7 +9,12 @@ import { arityError, type CommandTable, LevelError } from '../command-table.ts';
 import { beginEntry } from '../entry-budget.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
 import { runRecorded } from '../feed/recorder.ts';
-import { hasFailed, namesDeadline, withoutIdleLimit } from '../load/source-command.ts';
+import {
+  deliveryTime,
+  hasFailed,
+  namesDeadline,
+  withoutIdleLimit,
+} from '../load/source-command.ts';
 import type { LoadRequest } from '../scripting/function.ts';
 import { isAboutIndexes } from '../search/replication/changes.ts';
 import { sourceDefinition } from '../search/replication/from-source.ts';
@@ -95,7 +101,8 @@ export function runSourceItems(
     const replaces = keyspace.slots !== null && command.name === 'function|load';
     const request = replaces ? { ...(item.request as LoadRequest), replaces } : item.request;
     context.db = keyspace.database(selected);
-    context.now = item.namesDeadline ? asUnixMs(0) : now;
+    const named = keyspace.level >= FOURTH_LEVEL ? deliveryTime(command.name, item.source) : 0;
+    context.now = asUnixMs(item.namesDeadline ? 0 : Math.max(now, named));
     beginEntry(budget, keyspace);
     keyspace.narrator?.begins(command);
     let reply: unknown;

@@ -48,3 +48,14 @@ export function withoutIdleLimit(name: string, args: Args): Args {
 export function hasFailed(reply: unknown): reply is ErrorReply {
   return isError(reply) && reply !== FILTER_FULL;
 }
+
+/**
+ * The time of delivery that an XCLAIM names, or 0. The command would cut it down to a clock that is
+ * behind.
+ */
+export function deliveryTime(name: string, args: Args): number {
+  if (name !== 'xclaim') return 0;
+  for (let i = 6; i + 1 < args.count; i++)
+    if (args.is(i, 'TIME')) return Number(args.string(i + 1)) || 0;
+  return 0;
+}
