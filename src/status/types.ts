@@ -324,6 +324,8 @@ export interface ReplicaStatus {
   readonly silentSeconds: number;
   /** Null: it is still getting the dataset. */
   readonly lagBytes: number | null;
+  /** It follows the whole cluster, also when slots move. */
+  readonly hasAllGroups?: boolean;
   /** Of a standby or an archive of the whole cluster: seconds since the last cut that it has stored. */
   readonly cutAgeSeconds?: number | null;
 }

@@ -1,6 +1,7 @@
+import { addressText } from '../../base/address.ts';
 import { findLeader } from './leaders.ts';
 import type { Nodes } from './nodes.ts';
-import { type Group, shortId, slotFacts } from './survey.ts';
+import { type Group, serversOf, shortId, slotFacts } from './survey.ts';
 
 /** In ms. A reader that takes longer makes a new copy of the dataset. */
 const PATIENCE = 45_000;
@@ -21,4 +22,15 @@ export async function awaitReaders(nodes: Nodes, group: Group): Promise<void> {
     nodes.tools.error(
       `balsa-admin: WARNING: a standby or an archive lacks the last writes of ${name}, and will copy the whole dataset again`,
     );
+}
+
+/** Warns of the replicas that have only the keys of their group, and so delete those that leave it. */
+export function warnOfReplicas(nodes: Nodes, givers: readonly Group[]): void {
+  for (const { address, status } of givers.flatMap(serversOf)) {
+    for (const replica of status.feed.replicas.filter(({ hasAllGroups }) => !hasAllGroups))
+      nodes.tools.error(
+        `balsa-admin: WARNING: the replica ${addressText(replica)} of ${address} follows only that group, and will ` +
+          'lack the keys that move. See docs/standby.md for a copy of all groups',
+      );
+  }
 }

@@ -8,6 +8,7 @@ import { preferredZone } from './homes.ts';
 import { findLeader, onLeader, resurvey, working } from './leaders.ts';
 import { ACT_MS, type Nodes } from './nodes.ts';
 import { firstSlots, type PlannedMove, planLeaders } from './plans.ts';
+import { warnOfReplicas } from './readers.ts';
 import { rangesText } from './status.ts';
 import {
   type Cluster,
@@ -47,6 +48,10 @@ export async function runMoves(
   const total = moves.reduce((sum, { slots }) => sum + countSlots(slots), 0);
   const startedAt = nodes.now;
   let moved = 0;
+  warnOfReplicas(
+    nodes,
+    groups.filter(({ id }) => moves.some(({ from }) => from === id)),
+  );
   for (const move of moves) {
     const source = groups.find(({ id }) => id === move.from);
     if (source === undefined) throw new AdminError(`group ${move.from} is unknown`);

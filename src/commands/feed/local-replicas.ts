@@ -69,6 +69,7 @@ export interface ReplicaFacts {
 export interface ReplicaProgress extends ReplicaFacts {
   /** The offset at which its stream ends. */
   readonly end: number;
+  readonly hasAllGroups: boolean;
   /** Up to which time it has all writes of the cluster; null: that is not known, or it has only a group's. */
   readonly cutTime: number | null;
 }

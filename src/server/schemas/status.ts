@@ -112,7 +112,10 @@ const FEED = object(
   {
     ...figures('offset backlogBytes fullSyncs partialSyncs refusedPartialSyncs replicaCount'),
     replicas: list(
-      object({ ...REMOTE, ...figures('silentSeconds lagBytes') }, figures('cutAgeSeconds')),
+      object(
+        { ...REMOTE, ...figures('silentSeconds lagBytes') },
+        { ...figures('cutAgeSeconds'), hasAllGroups: FLAG },
+      ),
     ),
   },
   { ...figures('crc'), isNeeded: FLAG },

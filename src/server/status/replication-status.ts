@@ -47,7 +47,7 @@ export function feedStatus(source: StatusSource): FeedStatus {
   const { feed, syncs } = replicas;
   const all = replicas
     .list()
-    .map(({ host, port, state, offset, lag, end, cutTime }): ReplicaStatus => {
+    .map(({ host, port, state, offset, lag, end, cutTime, hasAllGroups }): ReplicaStatus => {
       const lagBytes = state === 'online' ? Math.max(0, end - offset) : null;
       return {
         host,
@@ -56,6 +56,7 @@ export function feedStatus(source: StatusSource): FeedStatus {
         offset,
         silentSeconds: lag,
         lagBytes,
+        hasAllGroups,
         cutAgeSeconds: ageOf(source, cutTime),
       };
     });

@@ -146,10 +146,12 @@ t.test('the address of a removed node may come to have another cluster', async (
   const { sites, source, pass, archive, admin } = start([1, 1]);
   const [first, second] = source.nodes;
   const tool = await archive('all', first);
+  await archive('one', first, { scope: 'group' });
   sites.follow();
   await pass(2000);
   const removal = await admin(['cluster', 'remove', addressOf(second), source.id(0)], 60_000);
   t.match(removal.lines.join(), 'waiting until standbys and archives');
+  t.equal(removal.lines.filter((line) => line.includes('follows only that group')).length, 1);
   await pass(5000);
   second.crash('kill');
   if (first.machine.running) first.crash('kill');

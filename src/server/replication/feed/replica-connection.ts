@@ -78,6 +78,7 @@ export abstract class ReplicaConnection<Cut extends { readonly time: number }> i
       offset: this.acknowledged,
       lag: Math.floor((host.now() - this.#heardAt) / 1000),
       end: this.end,
+      hasAllGroups: wishes.coverage?.scope === 'cluster',
       cutTime: this.#storedAt,
     };
   }
