@@ -16,6 +16,7 @@ export const MOVED = [
   ]),
   ['server/dispatch/last-room', '../../replica/space/deletions.js'],
   ['server/replication/files/file-room', '../../../replica/space/sync-space.js'],
+  ['server/replication/follow/source-link', './backlog.js'],
   ['server/replication/follow/sync-space', '../../../replica/space/sync-space.js'],
   ['server/groups/calls/fan-out', '../../../client/fan-out.js'],
   ['server/groups/cross-group/transaction', './read-round.js'],

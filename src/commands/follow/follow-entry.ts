@@ -7,7 +7,7 @@ import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import type { CommandTable } from '../command-table.ts';
 import type { Coverage } from '../feed/local-replicas.ts';
 import { entryExclusion } from '../load/exclusions.ts';
-import { emptyDatabases, emptyDataset, loadPiece } from '../load/load-entry.ts';
+import { dropLoaded, dropReplaced, loadPiece, makeWay } from '../load/load-entry.ts';
 import { loadState, setLoadState } from '../load/state.ts';
 import { adoptCopiedIndexes, installStagedIndexes } from '../search/replication/from-source.ts';
 import { readSourceItems, runSourceItems, type SourceItem } from './source-stream.ts';
@@ -16,7 +16,11 @@ import { type FollowState, followState, noteLine, type Position, setFollowState 
 /** What a leader appends for one attempt. Stored in logs as JSON. */
 export type FollowStep =
   /** A full synchronization deletes the dataset, and loads the pieces of an RDB file. */
-  | { readonly kind: 'begin' }
+  | {
+      readonly kind: 'begin';
+      /** From level 4 on: the last whole copy is set aside until the new one is loaded. */
+      readonly keeps?: true;
+    }
   | { readonly kind: 'piece'; readonly number: number; readonly version: number }
   | { readonly kind: 'loaded'; readonly pieces: number; readonly position: Position }
   /** Whole commands and transactions. The source may go on under another `id`. */
@@ -124,11 +128,25 @@ export function runFollowStep(
 }
 
 /** Groups share their functions, so one of several must not drop what the others' sources have sent. */
+function ownsFunctions({ keyspace: { slots } }: RunContext, head: string | undefined): boolean {
+  return slots === null || slots.state.groups.length <= 1 || slots.state.self === head;
+}
+
 function dropCopy(context: RunContext, head: string | undefined): void {
-  const map = context.keyspace.slots?.state;
-  if (map !== undefined && map.groups.length > 1 && map.self !== head)
-    emptyDatabases(context.keyspace);
-  else emptyDataset(context);
+  if (ownsFunctions(context, head)) makeWay(context, false);
+  else {
+    dropLoaded(context.keyspace);
+    context.keyspace.replaced.drop();
+  }
+}
+
+/** Half a load is never served. */
+function abortLoad(context: RunContext, head: string | undefined): void {
+  const { keyspace } = context;
+  if (keyspace.replaced.areKept) {
+    dropLoaded(keyspace);
+    keyspace.replaced.putBack();
+  } else dropCopy(context, head);
 }
 
 /** The position stays, so that a replica of the old source that was promoted can continue. */
@@ -171,8 +189,7 @@ function promote(
 ): Reply {
   const { keyspace } = context;
   if (!isForced && (keyspace.isImporting || state.halt !== null)) return OUTDATED;
-  // Half a load is never served.
-  if (keyspace.isImporting) keyspace.asSource(() => dropCopy(context, state.head));
+  if (keyspace.isImporting) keyspace.asSource(() => abortLoad(context, state.head));
   if (dropsEmptied === true) keyspace.deleteEmptiedHashes();
   setLoadState(keyspace, null);
   setFollowState(keyspace, null);
@@ -191,7 +208,8 @@ function step(
   const load = loadState(keyspace);
   switch (operation.kind) {
     case 'begin':
-      dropCopy(context, head);
+      if (operation.keeps === true) makeWay(context, true);
+      else dropCopy(context, head);
       setLoadState(keyspace, { id: LOAD_ID, next: 0, founder: 0 });
       return { position: null };
     case 'piece': {
@@ -202,6 +220,8 @@ function step(
     }
     case 'loaded':
       if (load?.id !== LOAD_ID || load.next !== operation.pieces) return null;
+      if (keyspace.replaced.areKept && ownsFunctions(context, head)) dropReplaced(context);
+      keyspace.replaced.drop();
       installStagedIndexes(keyspace, true);
       setLoadState(keyspace, null);
       return { position: operation.position };

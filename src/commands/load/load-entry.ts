@@ -127,7 +127,7 @@ function begin(
 }
 
 /** What an unfinished load has brought is never kept, but what that one has kept is. */
-function makeWay(context: RunContext, keeps: boolean): void {
+export function makeWay(context: RunContext, keeps: boolean): void {
   const { keyspace } = context;
   const { replaced } = keyspace;
   if (keeps && replaced.areKept) dropLoaded(keyspace);
@@ -139,12 +139,12 @@ function makeWay(context: RunContext, keeps: boolean): void {
   }
 }
 
-function dropLoaded(keyspace: Keyspace): void {
+export function dropLoaded(keyspace: Keyspace): void {
   emptyDatabases(keyspace);
   takeStagedLibraries(keyspace);
 }
 
-function dropReplaced({ keyspace, budget }: RunContext): void {
+export function dropReplaced({ keyspace, budget }: RunContext): void {
   dropLibraries(keyspace, null, budget);
   noteFlush(keyspace, FLUSH_LIBRARIES);
   for (const library of takeStagedLibraries(keyspace)) {

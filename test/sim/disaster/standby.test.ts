@@ -1,9 +1,9 @@
 /** A standby follows all groups of its source from one address. */
 import t from 'tap';
-import { Dataset } from '../../redis-files/fixture.ts';
+import { Dataset, LIBRARY } from '../../redis-files/fixture.ts';
 import { SEED } from '../../support/seed.ts';
 import { FakeSource } from '../follow/fake-source.ts';
-import { ACCOUNTS, Sites, site, sumOf } from './sites.ts';
+import { ACCOUNTS, contentOfAll, Sites, site, sumOf } from './sites.ts';
 
 const KEYS = Array.from({ length: 200 }, (_, i) => ['SET', `key:${i}`, i]);
 
@@ -183,6 +183,26 @@ for (const sizes of [[1], [1, 1]]) {
       t.match(third.info('replication').source_cut_age_seconds, /^[56]\b/);
     },
   );
+}
+
+for (const sizes of [[1], [1, 1]]) {
+  t.test(`${sizes.length} groups keep their last copy while they load another`, async (t) => {
+    const sites = new Sites(SEED, [1], sizes);
+    const { source, standby } = sites;
+    sites.write(['MSET', 'a', 1, 'b', 1], ['FUNCTION', 'LOAD', LIBRARY]);
+    sites.follow();
+    const [before] = sites.compared();
+    source.must(source.nodes[0], 'RAFT.LOAD', 'BEGIN', 'x', 'REPLACE');
+    source.must(source.nodes[0], 'RAFT.LOAD', 'ABORT');
+    sites.write(['FUNCTION', 'FLUSH'], ...KEYS.map(([, key]) => ['SETRANGE', key, 30_000, 'x']));
+    const [head] = standby.nodes;
+    standby.groups[0].until('a load', () => head.server.node.replica.keyspace.isImporting);
+    for (const node of [head, ...source.nodes]) node.crash('kill');
+    head.restart();
+    source.pass(5000);
+    t.equal(sites.connect(standby).call('REPLICAOF', 'NO', 'ONE', 'FORCE'), 'OK');
+    t.same(contentOfAll(standby), before);
+  });
 }
 
 const OLD = ['--raft.max-feature-level', '3'];

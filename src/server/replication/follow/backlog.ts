@@ -1,11 +1,22 @@
 import { Queue } from '../../../base/queue.ts';
+import type { Replica } from '../../../replica/replica.ts';
 import type { File, Files } from '../../../world/world.ts';
+import type { Shared } from '../../node/shared.ts';
 
 /** More than this goes to the file. */
 const MAX_MEMORY_BYTES: number = 8 * 1024 * 1024;
 /** Beyond this the source is not read, and may give up on its replica. */
 const MAX_FILE_BYTES: number = 4 * 1024 ** 3;
 const READ_BYTES: number = 64 * 1024;
+
+/** The files that a node keeps while it receives from a source. */
+export function spoolPaths(
+  { settings: { dir } }: Shared,
+  { self }: Replica,
+): { rdb: string; stream: string } {
+  const start = `${dir === '' || dir === '.' ? '' : `${dir}/`}temp-sync-${self}`;
+  return { rdb: `${start}.rdb`, stream: `${start}.stream` };
+}
 
 /** A file that exists only while it is open, or until the next start after a crash. */
 export class SpoolFile {

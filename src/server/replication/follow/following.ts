@@ -11,11 +11,12 @@ import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp
 import type { Address } from '../../../world/world.ts';
 import { LEADER_CHANGED } from '../../groups/own-proposal.ts';
 import { askHead, followAll, promoteAll } from './all-groups/roles.ts';
+import { spoolPaths } from './backlog.ts';
 import { ConfiguredSource } from './configured-source.ts';
 import { CutOver, proposePromotion } from './cut-over.ts';
 import type { FollowHost } from './follow-host.ts';
 import { memberAt } from './own-nodes.ts';
-import { SourceLink, spoolPaths } from './source-link.ts';
+import { SourceLink } from './source-link.ts';
 import { addressesOf } from './stand-ins.ts';
 
 const RETRY_MS = 1000;

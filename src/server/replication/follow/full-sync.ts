@@ -1,5 +1,7 @@
+import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import type { FollowStep } from '../../../commands/follow/follow-entry.ts';
 import type { Position } from '../../../commands/follow/state.ts';
+import type { LoadSize } from '../../../commands/load/local-replication.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { Import } from '../../../redis-files/import.ts';
 import { InputFile } from '../../../redis-files/input.ts';
@@ -29,6 +31,8 @@ export interface Received {
   readonly before: Position | null;
   /** That position is from before the last REPLICAOF, so other data is to be expected. */
   readonly isNewSource: boolean;
+  /** Whether the present copy may be kept beside so much new data. */
+  readonly mayKeep: (size: LoadSize) => boolean;
   /** Throws unless the disk has room for a dataset of so many bytes. */
   readonly admit: (bytes: number) => void;
 }
@@ -40,7 +44,7 @@ export interface Received {
 export function* fullSync(
   { world, settings, logger, config }: Pick<Shared, 'world' | 'settings' | 'logger' | 'config'>,
   keyspace: Keyspace,
-  { path, id, offset, cursor, routing, before, isNewSource, admit }: Received,
+  { path, id, offset, cursor, routing, before, isNewSource, mayKeep, admit }: Received,
 ): Generator<Proposed | null, void> {
   const file = new InputFile(world.files, path);
   try {
@@ -82,7 +86,9 @@ export function* fullSync(
     }
     admit(sizes[routing.definer ?? 0]?.bytes ?? 0);
     logger.notice(`Replacing the dataset with the source's ${keys} keys`);
-    yield { step: { kind: 'begin' } };
+    const hasCopy =
+      keyspace.level >= FOURTH_LEVEL && (before !== null || keyspace.replaced.areKept);
+    yield { step: { kind: 'begin', ...(hasCopy && sizes.every(mayKeep) && { keeps: true }) } };
     let pieces = 0;
     for (const { version, bytes, group } of source.pieces()) {
       yield { step: { kind: 'piece', number: pieces++, version }, bytes, group };

@@ -23,14 +23,14 @@ import type { Args } from '../../../resp/args.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import type { Address, Socket } from '../../../world/world.ts';
 import { MEMORY_FULL } from '../../errors.ts';
-import type { Shared } from '../../node/shared.ts';
 import { monitoredWords } from '../../observe/monitors.ts';
 import { parseCursor } from '../cluster/cursor.ts';
 import type { SourceKind } from '../failover/rules.ts';
+import { fitsBesideData } from '../files/capacity.ts';
 import { AllLogs } from './all-groups/all-logs.ts';
-import { Backlog, SpoolFile } from './backlog.ts';
+import { Backlog, SpoolFile, spoolPaths } from './backlog.ts';
 import type { FollowHost } from './follow-host.ts';
-import { fullSync, type Proposed } from './full-sync.ts';
+import { fullSync, type Proposed, type Received } from './full-sync.ts';
 import { isOneOfSeveral, lostSlots, refuseCycle, wantedScope } from './scope.ts';
 import { silenceLimit, standIns } from './stand-ins.ts';
 import { OwnLog, type StepSink } from './step-sink.ts';
@@ -45,15 +45,6 @@ const CONNECT_MS = 10_000;
 const ACK_MS = 1000;
 
 const FILE_DROPPED = 'no disk space for its file, which is only being measured';
-
-/** The files that a node keeps while it receives from a source. */
-export function spoolPaths(
-  { settings: { dir } }: Shared,
-  { self }: Replica,
-): { rdb: string; stream: string } {
-  const start = `${dir === '' || dir === '.' ? '' : `${dir}/`}temp-sync-${self}`;
-  return { rdb: `${start}.rdb`, stream: `${start}.stream` };
-}
 
 /** One connection of a leader to its source. What it has received is appended even after it has broken. */
 export class SourceLink implements SourceEvents {
@@ -256,7 +247,7 @@ export class SourceLink implements SourceEvents {
     const file = this.#file;
     if (file === null) throw this.space.fileRefusal();
     file.truncate(file.size - surplus);
-    const received = {
+    const received: Received = {
       path: file.path,
       id: this.#id,
       offset: this.#start,
@@ -264,7 +255,10 @@ export class SourceLink implements SourceEvents {
       routing: this.#sink.routing,
       before: this.#state.position,
       isNewSource: !this.#hadAnswered,
-      admit: (bytes: number) => this.space.admit(bytes),
+      mayKeep: (size) =>
+        this.coverage?.scope === 'cluster' &&
+        fitsBesideData(size, this.#replica, this.#host.world.process),
+      admit: (bytes) => this.space.admit(bytes),
     };
     this.#sync = fullSync(this.#host, this.#replica.keyspace, received);
     this.#beginStream();
