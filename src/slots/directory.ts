@@ -236,3 +236,11 @@ export function awaitsIntroduction(
   if (cluster !== clusterId) return true;
   return self !== cluster && groups.every(({ id, nodes }) => id === self || nodes.length === 0);
 }
+
+/** How many slots have been taken without their keys, counting each time. It never falls. */
+export function seizedSlots({ ranges }: News): number {
+  return ranges.reduce(
+    (sum, { first, last, epoch }) => sum + (last - first + 1) * Math.floor(epoch / SEIZE_STEP),
+    0,
+  );
+}

@@ -13,6 +13,8 @@ export interface Coverage {
   readonly slots: readonly SlotRange[];
   /** The ids of the source's groups, its own first. Two lists are of one cluster if they share any. */
   readonly groups: readonly string[];
+  /** Rises when the source gives up the keys of a lost group. */
+  readonly seized?: number | undefined;
   /** If the source is a standby: the groups of its own source. */
   readonly follows?: readonly string[] | undefined;
   /** Where the source has been reached, as it sees that itself. */

@@ -51,7 +51,7 @@ export const FEED_CURSOR: Schema = object({
 
 export const FEED_COVERAGE: Schema = object(
   { scope: { enum: ['cluster', 'group'] }, slots: RANGES, groups: list(STRING) },
-  { address: STRING, follows: list(STRING) },
+  { address: STRING, seized: COUNT, follows: list(STRING) },
 );
 
 export const FEED_FACTS: Schema = object({

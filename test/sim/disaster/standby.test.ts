@@ -205,6 +205,22 @@ for (const sizes of [[1], [1, 1]]) {
   });
 }
 
+t.test('a standby keeps the keys of a group that its source gives up', async (t) => {
+  const sites = new Sites(SEED, [1, 1, 1], [1, 1]);
+  const { source } = sites;
+  const lost = source.id(2);
+  sites.write(...KEYS);
+  sites.follow();
+  const [before] = sites.compared();
+  source.nodes[2].crash('kill');
+  source.must(source.nodes[1], 'RAFT.SLOTS', 'SEIZE', lost, 'ACCEPT-DATA-LOSS');
+  source.pass(10_000);
+  t.match(sites.info(), { source_state: 'halted', source_problem: 'given up the keys' });
+  t.same(contentOfAll(sites.standby), before);
+  t.equal(sites.follow(1), 'OK');
+  t.same(...sites.compared());
+});
+
 const OLD = ['--raft.max-feature-level', '3'];
 for (const [name, ...options] of [
   ['source', OLD, []],

@@ -1,6 +1,7 @@
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import type { Coverage, WantedScope } from '../../../commands/feed/local-replicas.ts';
 import type { Replica } from '../../../replica/replica.ts';
+import { seizedSlots } from '../../../slots/directory.ts';
 import { SLOTS } from '../../../slots/key-slot.ts';
 import { ALL_SLOTS, countSlots, normalized } from '../../../slots/ranges.ts';
 import { served } from '../../../slots/state.ts';
@@ -11,18 +12,20 @@ const MAX_IDS = 64;
 /** What this node can give a reader with this wish. */
 export function coverageFor({ keyspace, clusterId }: Replica, wanted: WantedScope): Coverage {
   const { slots, formerSlots, level } = keyspace;
-  const known = (slots ?? formerSlots)?.state.groups ?? [];
+  const map = (slots ?? formerSlots)?.state;
+  const known = map?.groups ?? [];
+  const seized = map === undefined ? 0 : seizedSlots(map);
   const ids = (status: string): string[] =>
     known.filter((one) => one.status === status).map(({ id }) => id);
   const all = new Set([slots?.state.self ?? clusterId, ...ids('active'), ...ids('forgotten')]);
   const groups = [...all].slice(0, MAX_IDS);
   if (slots === null)
-    return { scope: wanted === 'group' ? 'group' : 'cluster', slots: ALL_SLOTS, groups };
+    return { scope: wanted === 'group' ? 'group' : 'cluster', slots: ALL_SLOTS, groups, seized };
   const { ranges, self, external } = slots.state;
   // Such a group may be one of several that were never linked.
   const isUnlinked = countSlots(ranges) < SLOTS && ranges.every(({ group }) => group === self);
   if (wanted === 'cluster' && level >= FOURTH_LEVEL && external === undefined && !isUnlinked)
-    return { scope: 'cluster', slots: ALL_SLOTS, groups };
+    return { scope: 'cluster', slots: ALL_SLOTS, groups, seized };
   return { scope: 'group', slots: normalized(served(slots.state)), groups };
 }
 

@@ -22,8 +22,10 @@ export function wantedScope(
   return isOneOfSeveral(keyspace) ? 'group' : 'same';
 }
 
-/** Why following must halt before it deletes keys that have only moved; null: none has. */
+/** Why following must halt before it deletes keys that no client has deleted; null: it would not. */
 export function lostSlots(had: Coverage | undefined, offered: Coverage | undefined): string | null {
+  if (had?.scope === 'cluster' && (offered?.seized ?? 0) > (had.seized ?? 0))
+    return 'it has given up the keys of a lost group, and this copy still has them. Export it or promote it with FORCE. REPLICAOF with its address accepts the loss';
   const lost = had && offered ? formatRanges(without(had.slots, offered.slots)) : '';
   if (lost === '') return null;
   return (

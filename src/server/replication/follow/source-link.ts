@@ -205,6 +205,7 @@ export class SourceLink implements SourceEvents {
       scope: offer.scope,
       slots: offer.slots,
       groups: offer.groups.toSorted(),
+      seized: offer.seized,
     };
     // Members of release 0.3 would not store it.
     const coverage = this.#replica.keyspace.level >= FOURTH_LEVEL ? this.coverage : undefined;
