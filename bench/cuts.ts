@@ -11,14 +11,14 @@ import { cpuClock } from './kit/usage.ts';
 /**
  * What the feed of a whole cluster costs its source, and how old the last cut gets.
  *
- * Two clusters of three groups take the writes of 50 clients in turns. One has a READER=standby or an
- * archive, and after half of the ROUNDS=8 the other has it. The reader shares the machine, which lowers the
+ * Two clusters of three groups take the writes of 50 clients in turns. One has a CONSUMER=standby or an
+ * archive, and after half of the ROUNDS=8 the other has it. The consumer shares the machine, which lowers the
  * rate; the CPU time is the source's alone. The p99 is that of the first round. COPIES=3 members per group.
  */
 const run = promisify(execFile);
 const ROUNDS = countFrom('ROUNDS', 8);
 const COPIES = countFrom('COPIES', 3);
-const READER = process.env['READER'] ?? 'standby';
+const CONSUMER = process.env['CONSUMER'] ?? 'standby';
 const LOADS = {
   SET: '-n 30000 -d 64 -t set',
   'MSET of two keys': '-n 6000 MSET a:__rand_int__ 1 b:__rand_int__ 2',
@@ -38,14 +38,14 @@ async function round({ nodes }: RealGroups, load: string): Promise<Round> {
   return { rate: row[1], microseconds: (cpu() * 1e6) / Number(load.split(' ')[1]), p99: row[6] };
 }
 
-/** As the source knows it, from the reader's acknowledgements. */
+/** As the source knows it, from the consumer's acknowledgements. */
 async function cutAge({ nodes }: RealGroups): Promise<number | undefined> {
   const { status } = JSON.parse(String(await nodes[0].call('RAFT.SLOTS', 'STATE')));
   return status.feed.replicas[0]?.cutAgeSeconds ?? undefined;
 }
 
-async function startReader(source: RealGroups): Promise<{ stop(): Promise<unknown> }> {
-  if (READER === 'archive')
+async function startConsumer(source: RealGroups): Promise<{ stop(): Promise<unknown> }> {
+  if (CONSUMER === 'archive')
     return startArchive(source.nodes[0], `${source.groups[0].folder}/archive`);
   const standby = await RealCluster.start(1);
   await standby.nodes[0].call('REPLICAOF', '127.0.0.1', `${source.ports[0]}`);
@@ -67,8 +67,8 @@ const results = new Map(Object.values(LOADS).map((load) => [load, [] as (readonl
 const ages: number[] = [];
 try {
   for (const [plain, fed] of [both, both.toReversed()]) {
-    const reader = await startReader(fed);
-    await eventually('the reader has a cut', () => cutAge(fed), 60_000);
+    const consumer = await startConsumer(fed);
+    await eventually('the consumer has a cut', () => cutAge(fed), 60_000);
     await eventually('the other feeds have ended', () => hasNoFeed(plain), 60_000);
     const sample = async (): Promise<unknown> =>
       Promise.all([cutAge(plain), cutAge(fed).then((age) => ages.push(age ?? Number.NaN))]);
@@ -78,7 +78,7 @@ try {
         pairs.push([await round(plain, load), await round(fed, load)]);
     clearInterval(timer);
     await sleep(200);
-    await reader.stop();
+    await consumer.stop();
   }
   for (const [name, load] of Object.entries(LOADS)) {
     const pairs = results.get(load);
@@ -87,7 +87,7 @@ try {
     const rate = Math.round(median(pairs.map(([plain]) => plain.rate)));
     const cold = pairs[0].map(({ p99 }) => p99.toFixed(0)).join(' and ');
     console.log(
-      `${name}: ${ratio('rate')} of ${rate}/s, ${ratio('microseconds')} of the CPU time; cold p99 without and with the ${READER}: ${cold} ms`,
+      `${name}: ${ratio('rate')} of ${rate}/s, ${ratio('microseconds')} of the CPU time; cold p99 without and with the ${CONSUMER}: ${cold} ms`,
     );
   }
   console.log(

@@ -19,7 +19,7 @@ export interface FeedState {
   /** Log times of the last PING, and of the last sign that some node has a replica. */
   pingedAt: number;
   keptAt: number;
-  // The rest is for readers of the whole cluster, from level 4 on.
+  // The rest is for consumers of the whole cluster, from level 4 on.
   /** The index of the last entry with a mark that other groups' feeds depend on. */
   markedAt?: number;
   /** The offsets at which the group has last stopped and begun being sharded. */

@@ -7,6 +7,7 @@ import { heldBy } from '../../slots/state.ts';
 import { whyMapIsNeeded } from '../../slots/unsharding.ts';
 import { AdminError, DONE } from '../tools.ts';
 import { requireOneSet } from './backup-set.ts';
+import { awaitConsumers } from './consumers.ts';
 import { askGiven, enlist, link, planTeams, type Team, teamText } from './enlist.ts';
 import { holdingsOf, requireHomes, requireZone } from './homes.ts';
 import { onLeader, resurvey, working } from './leaders.ts';
@@ -14,7 +15,6 @@ import { findMoved } from './moved.ts';
 import type { Nodes } from './nodes.ts';
 import { planHomeMoves, planMoves } from './plans.ts';
 import { awaitsWitness, crossSlotWarnings, obstaclesOf } from './problems.ts';
-import { awaitReaders } from './readers.ts';
 import { atRest, moveText, runMoves, spreadLeaders } from './rebalance.ts';
 import { changeRules, gatheringMoves, plannedRules, rulesOf, suggestionTexts } from './rules.ts';
 import { showStatus } from './status.ts';
@@ -371,7 +371,7 @@ async function release(nodes: Nodes, others: Cluster, id: string): Promise<void>
   );
   if (group === undefined) return;
   warnOfAbsent(nodes, group);
-  await awaitReaders(nodes, group);
+  await awaitConsumers(nodes, group);
   const rank = (server: Server | string): number =>
     typeof server === 'string' ? 0 : server === group.leader ? 2 : 1;
   const members = withReaders(group).toSorted((a, b) => rank(a.server) - rank(b.server));

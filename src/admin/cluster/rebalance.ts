@@ -4,11 +4,11 @@ import { whyUnfitToLead } from '../../status/leader-zone.ts';
 import { Unreachable } from '../connection.ts';
 import { countText } from '../sizes.ts';
 import { AdminError } from '../tools.ts';
+import { warnOfReplicas } from './consumers.ts';
 import { preferredZone } from './homes.ts';
 import { findLeader, onLeader, resurvey, working } from './leaders.ts';
 import { ACT_MS, type Nodes } from './nodes.ts';
 import { firstSlots, type PlannedMove, planLeaders } from './plans.ts';
-import { warnOfReplicas } from './readers.ts';
 import { rangesText } from './status.ts';
 import {
   type Cluster,

@@ -23,7 +23,7 @@ export type FeedOperation =
   | { readonly kind: 'select' }
   /** The node has replicas. They get a PING, or are asked for their offsets. */
   | { readonly kind: 'ping' | 'acks' }
-  /** From level 4 on: the lowest offset that a reader of the whole cluster needs; null: there is none. */
+  /** From level 4 on: the lowest offset that a consumer of the whole cluster needs; null: there is none. */
   | { readonly kind: 'retain'; readonly id: string; readonly from: number | null }
   /** Ends the feed, unless a replica was heard of meanwhile. */
   | { readonly kind: 'end'; readonly keptAt: number };

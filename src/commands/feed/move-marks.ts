@@ -1,4 +1,4 @@
-/** Marks the changes of a group's slots in its feed, and notes where readers of the cluster can begin. */
+/** Marks the changes of a group's slots in its feed, and notes where consumers of the cluster can begin. */
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { textAt } from '../../keyspace/cross-group.ts';
 import type { FeedState } from '../../keyspace/feed.ts';
@@ -14,7 +14,7 @@ import { sendMovedKeys } from './moved-keys.ts';
 import type { Recorder } from './recorder.ts';
 import { sendSlotChanges } from './slot-effects.ts';
 
-/** A reader that is further behind starts over. */
+/** A consumer that is further behind starts over. */
 const MAX_JOINS = 16;
 
 /** The entry that is being applied has replaced the slot map `before`. */
@@ -55,7 +55,7 @@ function noteSharding(feed: FeedState, before: SlotView | null, after: SlotView 
   if (after === null) feed.wholeFrom = feed.offset;
   if (before !== null) return;
   feed.wholeUntil = feed.offset;
-  // Its readers are disconnected, and must find their places when they return.
+  // Its consumers are disconnected, and must find their places when they return.
   feed.neededFrom = 0;
 }
 

@@ -64,7 +64,7 @@ export interface PieceMessage {
   readonly shift?: number;
   /** With `enable-advance-time`: the sum of the advances that the source has applied. */
   readonly timeOffset?: number;
-  /** The source has a feed, whose readers may need the target's too. */
+  /** The source has a feed, whose consumers may need the target's too. */
   readonly hasFeed?: boolean;
   /** The message is a question. Its piece is one that 0.2, which ignores this field, cannot store. */
   readonly asks?: 'time' | 'decline';

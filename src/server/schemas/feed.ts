@@ -41,7 +41,7 @@ export const FEED_MARK: Schema = {
 };
 
 export const FEED_CURSOR: Schema = object({
-  reader: { type: 'string', pattern: '^\\w{1,40}$' },
+  consumer: { type: 'string', pattern: '^\\w{1,40}$' },
   time: COUNT,
   places: list(
     object({ group: STRING, id: STRING, offset: COUNT, defines: FLAG, moved: list(COUNT) }),

@@ -16,7 +16,7 @@ const ROUNDS = Number(process.env['ROUNDS'] ?? 150);
 const GROUPS = ['a', 'b', 'c'];
 const KEYS = 6;
 const START = {
-  reader: 'r',
+  consumer: 'r',
   time: 0,
   places: GROUPS.map((group) => ({ group, id: group, offset: 0, defines: false, moved: [] })),
 };

@@ -20,7 +20,7 @@ interface FeedSetup {
   readonly from: Cursor;
   /** The most bytes of a group's feed that may wait here for a missing part. */
   readonly limit: number;
-  /** False while the reader has not taken what it was sent. */
+  /** False while the consumer has not taken what it was sent. */
   hasRoom(): boolean;
   /** All groups have answered, or why not. It is asked again in either case. */
   reached(problem: string | null): void;
@@ -32,12 +32,12 @@ interface FeedSetup {
 
 /** Reads the feeds of all groups in rounds, and makes a cut of each round. */
 export class ClusterFeed {
-  /** The number of the reader's last request for a cut. */
+  /** The number of the consumer's last request for a cut. */
   requested = 0;
   readonly #setup: FeedSetup;
   readonly #leaders: Leaders;
   readonly #merger: Merger;
-  /** By group: the offset that the reader has stored, or at which it will need the group. */
+  /** By group: the offset that the consumer has stored, or at which it will need the group. */
   readonly #needed: Map<string, number>;
   /** The groups that are being asked where their feeds begin. */
   readonly #joining: Set<string> = new Set();
@@ -51,13 +51,13 @@ export class ClusterFeed {
   constructor(setup: FeedSetup) {
     const { host, from } = setup;
     this.#setup = setup;
-    this.#leaders = new Leaders(host, from.reader);
+    this.#leaders = new Leaders(host, from.consumer);
     this.#merger = new Merger(from);
     this.#needed = new Map(from.places.map(({ group, offset }) => [group, offset]));
     this.#round();
   }
 
-  /** The reader has stored this cut. `later`: those that it was sent since. */
+  /** The consumer has stored this cut. `later`: those that it was sent since. */
   acknowledge({ places }: Cursor, later: readonly Cursor[]): void {
     for (const { group, offset } of places) this.#needed.set(group, offset);
     const isIn = (group: string, all: Cursor['places']): boolean =>

@@ -29,7 +29,7 @@ export class ClusterLink extends ReplicaConnection<Cursor> {
   #feed: ClusterFeed | null = null;
   #search: Leaders | null = null;
   /** Of the last cut that was sent. */
-  #cursor: Cursor = { reader: '', time: 0, places: [] };
+  #cursor: Cursor = { consumer: '', time: 0, places: [] };
   #answered = 0;
   #offset = 0;
   #wroteAt = 0;
@@ -58,7 +58,7 @@ export class ClusterLink extends ReplicaConnection<Cursor> {
     if (this.phase !== 'online') return;
     if (this.setup.host.now() - this.#wroteAt >= PING_INTERVAL) this.#write(PING);
     const { replica } = this.setup;
-    // Only a handshake tells the reader which nodes stand in for this one.
+    // Only a handshake tells the consumer which nodes stand in for this one.
     if (this.acknowledged > 0 && otherNodes(replica, false).join() !== this.#nodes)
       this.hangUp('reconnects to learn the new members');
   }
@@ -88,18 +88,18 @@ export class ClusterLink extends ReplicaConnection<Cursor> {
     return keyspace.slots === null ? [clusterId] : holdersOf(keyspace.slots);
   }
 
-  #newReader(): string {
+  #newConsumer(): string {
     return randomDigits(this.setup.host.world.random, 2);
   }
 
-  /** A reader of a group's own feed can continue if that group had all keys at its position. */
+  /** A consumer of a group's own feed can continue if that group had all keys at its position. */
   #convert(): void {
     const { host, from, wishes } = this.setup;
-    const reader = this.#newReader();
+    const consumer = this.#newConsumer();
     const groups = (wishes.coverage?.groups ?? []).filter(
       (id) => host.groups.store.lastView?.group(id)?.status !== 'forgotten',
     );
-    const search = new Leaders(host, reader);
+    const search = new Leaders(host, consumer);
     this.#search = search;
     let open = groups.length;
     let failure: ErrorReply | null = null;
@@ -109,7 +109,7 @@ export class ClusterLink extends ReplicaConnection<Cursor> {
         if (reply !== 1 && --open > 0) return;
         search.close();
         const place = { group, id: from.id, offset: from.offset, defines: true, moved: [] };
-        if (reply === 1) this.#resume({ reader, time: 0, places: [place] });
+        if (reply === 1) this.#resume({ consumer, time: 0, places: [place] });
         else if (failure === null) this.#copyAll();
         else this.refuse(notNow(reasonOf(failure)));
       });
@@ -191,7 +191,7 @@ export class ClusterLink extends ReplicaConnection<Cursor> {
     this.phase = 'saving';
     this.#copy = new FirstCopy({
       host,
-      reader: this.#newReader(),
+      consumer: this.#newConsumer(),
       groups: this.#groups,
       form: wishes.isPortable ? 'redis' : 'whole',
       ready: (head, cursor) => this.#copied(head, cursor),
@@ -212,7 +212,7 @@ export class ClusterLink extends ReplicaConnection<Cursor> {
   }
 }
 
-/** It changes only with the groups' feeds, because a reader takes a new id for a sign of lost data. */
+/** It changes only with the groups' feeds, because a consumer takes a new id for a sign of lost data. */
 function streamId({ places }: Cursor): string {
   return sha1(
     places

@@ -9,7 +9,7 @@ import { served } from '../../../slots/state.ts';
 /** Of the groups that identify a cluster. */
 const MAX_IDS = 64;
 
-/** What this node can give a reader with this wish. */
+/** What this node can give a consumer with this wish. */
 export function coverageFor({ keyspace, clusterId }: Replica, wanted: WantedScope): Coverage {
   const { slots, formerSlots, level } = keyspace;
   const map = (slots ?? formerSlots)?.state;

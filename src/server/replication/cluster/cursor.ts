@@ -12,16 +12,16 @@ export interface Place {
   readonly moved: readonly number[];
 }
 
-/** A position in the feed of a whole cluster. Readers store its text, so later releases must read it. */
+/** A position in the feed of a whole cluster. Consumers store its text, so later releases must read it. */
 export interface Cursor {
-  /** A random name, by which the groups recognize the reader at whichever node it connects. */
-  readonly reader: string;
+  /** A random name, by which the groups recognize the consumer at whichever node it connects. */
+  readonly consumer: string;
   readonly time: number;
   /** Empty: the feed cannot be continued. */
   readonly places: readonly Place[];
 }
 
-/** The feed cannot be continued from where its reader is. */
+/** The feed cannot be continued from where its consumer is. */
 export class FeedGap extends Error {
   override readonly name = 'FeedGap';
 }

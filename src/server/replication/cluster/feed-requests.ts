@@ -65,7 +65,7 @@ export interface Exports extends Pick<LocalReplication, 'nextOfExport' | 'keepEx
   ): unknown;
 }
 
-/** RAFT.SLOTS FEED: what a leader answers the node that merges the feeds for a reader. */
+/** RAFT.SLOTS FEED: what a leader answers the node that merges the feeds for a consumer. */
 export class FeedRequests {
   readonly #host: FeedHost;
   readonly #entries: FeedEntries;
@@ -79,14 +79,14 @@ export class FeedRequests {
     this.#exports = exports;
   }
 
-  /** `args`: the request, the reader's name, and what the request needs. */
+  /** `args`: the request, the consumer's name, and what the request needs. */
   receive(args: Args, done: Done, session?: Session): void {
     const { replica } = this.#host.node;
-    const [request, reader = '', ...rest] = args.strings();
+    const [request, consumer = '', ...rest] = args.strings();
     if (replica?.servesReads !== true || session === undefined) done(LEADER_CHANGED);
     else if (replica.keyspace.level < FOURTH_LEVEL) done(TOO_OLD);
-    else if (request === 'READ') done(this.#read(replica, reader, rest));
-    else if (request === 'OPEN') this.#open(replica, reader, done);
+    else if (request === 'READ') done(this.#read(replica, consumer, rest));
+    else if (request === 'OPEN') this.#open(replica, consumer, done);
     else if (request === 'JOIN') done(this.#join(replica, rest));
     else if (request === 'WHOLE') done(Number(this.#wasWhole(replica, rest)));
     else if (request === 'EXPORT')
@@ -94,36 +94,37 @@ export class FeedRequests {
     else if (request === 'NEXT') this.#exports.nextOfExport(session, done);
     else if (request === 'KEEP') done(this.#exports.keepExport(session));
     else if (request === 'LEAVE') {
-      this.#retention.leave(reader);
+      this.#retention.leave(consumer);
       done(OK);
     } else done(SYNTAX);
   }
 
   /** Starts the feed if there is none, and answers as a read at its end. */
-  #open(replica: Replica, reader: string, done: Done): void {
+  #open(replica: Replica, consumer: string, done: Done): void {
     this.#entries.open((index) => {
       const state = this.#entries.usable(replica)?.state;
       if (isError(index)) done(index);
       else if (state === undefined) done(REPLACED);
-      else done(this.#read(replica, reader, [state.id, state.offset, state.offset, 0].map(String)));
+      else
+        done(this.#read(replica, consumer, [state.id, state.offset, state.offset, 0].map(String)));
     });
     this.#entries.look(replica, true);
   }
 
   /** The words are the feed's id, the acknowledged offset, where to read, and how much. */
-  #read(replica: Replica, reader: string, [id, ...numbers]: readonly string[]): Reply {
+  #read(replica: Replica, consumer: string, [id, ...numbers]: readonly string[]): Reply {
     if (numbers.length !== 3 || !numbers.every((word) => /^\d{1,15}$/.test(word))) return SYNTAX;
     const [offset = 0, from = 0, size = 0] = numbers.map(Number);
     const feed = this.#entries.usable(replica);
     if (feed === null || feed.state.id !== id) return ENDED;
     const { backlog } = feed;
-    // The reader has got these bytes from a later leader.
+    // The consumer has got these bytes from a later leader.
     if (from > backlog.end) return LEADER_CHANGED;
     if (!backlog.has(from)) return TRIMMED;
     const now = this.#host.now();
     const until = now + 1000 * this.#host.settings.replTimeout;
     this.#retention.update(feed.state, now);
-    if (!this.#retention.renew(reader, { offset, until })) return TOO_MANY;
+    if (!this.#retention.renew(consumer, { offset, until })) return TOO_MANY;
     const chunks: Buffer[] = [];
     for (let at = from; at < Math.min(backlog.end, from + Math.min(size, READ_BYTES)); ) {
       const chunk = backlog.read(at);

@@ -31,7 +31,7 @@ const UNCOVERED = new ErrorReply(
 
 interface CopySetup {
   readonly host: FeedHost;
-  readonly reader: string;
+  readonly consumer: string;
   readonly groups: readonly string[];
   readonly form: ExportForm;
   /** The snapshots fit, and the feed continues them from the cursor. */
@@ -59,10 +59,10 @@ export class FirstCopy implements ExportedKeys {
   #timer: Timer | null = null;
 
   constructor(setup: CopySetup) {
-    const { host, reader, groups } = setup;
+    const { host, consumer, groups } = setup;
     this.#setup = setup;
-    this.#control = new Leaders(host, reader);
-    this.#exports = new Leaders(host, reader);
+    this.#control = new Leaders(host, consumer);
+    this.#exports = new Leaders(host, consumer);
     this.#unsent = [...groups];
     this.#since = host.now();
     this.#poll();
@@ -175,7 +175,7 @@ export class FirstCopy implements ExportedKeys {
   }
 
   #complete(): void {
-    const { reader, ready } = this.#setup;
+    const { consumer, ready } = this.#setup;
     const parts = [...this.#parts.values()];
     const ranges = parts.flatMap(({ slots }) => slots);
     const first = parts.find(({ slots }) => rangeAt(slots, 0) !== undefined);
@@ -198,6 +198,6 @@ export class FirstCopy implements ExportedKeys {
         defines: id === first.id,
         moved: [],
       }));
-    ready({ ...first, time, version }, { reader, time, places });
+    ready({ ...first, time, version }, { consumer, time, places });
   }
 }

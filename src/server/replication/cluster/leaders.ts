@@ -36,21 +36,21 @@ export function bytesIn(reply: Reply | undefined): Buffer {
   return Buffer.from(textIn(reply), 'latin1');
 }
 
-/** One reader's connections to the leaders of the groups. Errors name their group. */
+/** One consumer's connections to the leaders of the groups. Errors name their group. */
 export class Leaders {
   readonly #host: FeedHost;
-  readonly #reader: string;
+  readonly #consumer: string;
   readonly #clients: Map<string, GroupClient> = new Map();
   #isClosed = false;
 
-  constructor(host: FeedHost, reader: string) {
+  constructor(host: FeedHost, consumer: string) {
     this.#host = host;
-    this.#reader = reader;
+    this.#consumer = consumer;
   }
 
   /** Sends a request of RAFT.SLOTS FEED. A slow one is never repeated, and may take as long as it likes. */
   ask(group: string, [name, ...words]: Request, done: Done, isSlow = false): void {
-    this.call(group, ['FEED', name, this.#reader, ...words], done, isSlow);
+    this.call(group, ['FEED', name, this.#consumer, ...words], done, isSlow);
   }
 
   /** Sends a subcommand of RAFT.SLOTS. */
@@ -88,7 +88,7 @@ export class Leaders {
     );
   }
 
-  /** Tells a group that the reader needs nothing more of it. */
+  /** Tells a group that the consumer needs nothing more of it. */
   leave(group: string): void {
     this.ask(group, ['LEAVE'], () => {
       const client = this.#clients.get(group);

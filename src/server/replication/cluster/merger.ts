@@ -31,7 +31,7 @@ export class Merger {
   readonly feeds: Map<string, GroupFeed> = new Map();
   /** While a cut is incomplete: the groups of whose feeds it needs more. */
   awaited: readonly string[] = [];
-  readonly #reader: string;
+  readonly #consumer: string;
   #time: number;
   #goal: Goal | null = null;
   #out: Buffer[] = [];
@@ -39,8 +39,8 @@ export class Merger {
   /** The feeds whose first block is waiting for another feed. */
   readonly #waiting: Set<GroupFeed> = new Set();
 
-  constructor({ reader, time, places }: Cursor) {
-    this.#reader = reader;
+  constructor({ consumer, time, places }: Cursor) {
+    this.#consumer = consumer;
     this.#time = time;
     for (const place of places) this.add(place);
   }
@@ -97,7 +97,7 @@ export class Merger {
     }
     this.#tellTime(goal.time);
     const places = [...this.feeds.values()].map(({ place }) => place);
-    const cursor = { reader: this.#reader, time: this.#time, places };
+    const cursor = { consumer: this.#consumer, time: this.#time, places };
     const bytes = Buffer.concat(this.#out);
     const cut = { cursor, bytes, hasWrites: this.#hasWrites, isCurrent: goal.isCurrent };
     this.#goal = null;

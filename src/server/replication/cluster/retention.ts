@@ -3,9 +3,9 @@ import type { Settings } from '../../../config/settings.ts';
 import type { FeedState } from '../../../keyspace/feed.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 
-/** In ms: how long a leader keeps what the log asks for, for readers that have yet to find it. */
+/** In ms: how long a leader keeps what the log asks for, for consumers that have yet to find it. */
 const GRACE = 15_000;
-const MAX_READERS = 64;
+const MAX_CONSUMERS = 64;
 /** The backlog may take so many times the memory that an entry is granted. */
 const ENTRY_SHARES = 4;
 
@@ -14,51 +14,51 @@ interface Need {
   readonly until: number;
 }
 
-/** The most that a node keeps of one feed for the readers of the cluster. */
+/** The most that a node keeps of one feed for the consumers of the cluster. */
 export function retentionLimit(settings: Settings, { entryBytes }: Keyspace): number {
   const { hard } = settings.clientOutputBufferLimit.replica;
   const affordable = ENTRY_SHARES * (entryBytes ?? MIN_ENTRY_BYTES);
   return Math.max(settings.replBacklogSize, Math.min(hard || affordable, affordable));
 }
 
-/** On a leader: how much of its feed the readers of the cluster have yet to acknowledge. */
+/** On a leader: how much of its feed the consumers of the cluster have yet to acknowledge. */
 export class Retention {
-  readonly #readers: Map<string, Need> = new Map();
+  readonly #consumers: Map<string, Need> = new Map();
   #inherited: Need | null = null;
   #feed: FeedState | null = null;
   #joins: FeedState['joins'];
   #wholeUntil: FeedState['wholeUntil'];
 
-  get hasReaders(): boolean {
-    return this.#readers.size > 0;
+  get hasConsumers(): boolean {
+    return this.#consumers.size > 0;
   }
 
-  /** Returns false if there are too many readers. */
-  renew(reader: string, need: Need): boolean {
-    if (this.#readers.size >= MAX_READERS && !this.#readers.has(reader)) return false;
-    this.#readers.set(reader, need);
+  /** Returns false if there are too many consumers. */
+  renew(consumer: string, need: Need): boolean {
+    if (this.#consumers.size >= MAX_CONSUMERS && !this.#consumers.has(consumer)) return false;
+    this.#consumers.set(consumer, need);
     return true;
   }
 
-  leave(reader: string): void {
-    this.#readers.delete(reader);
+  leave(consumer: string): void {
+    this.#consumers.delete(consumer);
   }
 
-  /** How many readers have acknowledged this offset. */
+  /** How many consumers have acknowledged this offset. */
   countWith(offset: number): number {
-    return [...this.#readers.values()].filter((need) => need.offset >= offset).length;
+    return [...this.#consumers.values()].filter((need) => need.offset >= offset).length;
   }
 
   /** The lowest offset that is needed; null: none is. */
   get lowest(): number | null {
     let lowest = this.#inherited?.offset ?? null;
-    for (const { offset } of this.#readers.values()) lowest = Math.min(lowest ?? offset, offset);
+    for (const { offset } of this.#consumers.values()) lowest = Math.min(lowest ?? offset, offset);
     return lowest;
   }
 
   /** `feed` is null unless this node leads and has one. */
   update(feed: FeedState | null, now: number): void {
-    if (feed !== this.#feed) this.#readers.clear();
+    if (feed !== this.#feed) this.#consumers.clear();
     if (
       feed !== this.#feed ||
       feed?.joins !== this.#joins ||
@@ -71,6 +71,7 @@ export class Retention {
     this.#joins = feed?.joins;
     this.#wholeUntil = feed?.wholeUntil;
     if (this.#inherited !== null && now >= this.#inherited.until) this.#inherited = null;
-    for (const [reader, { until }] of this.#readers) if (now >= until) this.#readers.delete(reader);
+    for (const [consumer, { until }] of this.#consumers)
+      if (now >= until) this.#consumers.delete(consumer);
   }
 }

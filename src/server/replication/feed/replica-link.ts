@@ -113,7 +113,7 @@ export class ReplicaLink extends ReplicaConnection<{ readonly time: number }> {
     this.look();
   }
 
-  /** A reader of the whole cluster, or a standby of some slots, must not get a move as deletions. */
+  /** A consumer of the whole cluster, or a standby of some slots, must not get a move as deletions. */
   #hasLostCoverage(): boolean {
     const { replica, wishes } = this.setup;
     const { slots, level } = replica.keyspace;

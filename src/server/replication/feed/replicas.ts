@@ -186,7 +186,7 @@ export class Replicas implements LocalReplicas {
   /** How many have acknowledged the effects of this entry. `asks`: the others are to be asked. */
   countWith(index: number, asks: boolean): number {
     const { replica } = this.#host.node;
-    const feed = this.#hasReaders ? this.feed : null;
+    const feed = this.#hasConsumers ? this.feed : null;
     if (feed === null || replica === null || feed.newest < index) return 0;
     const offset = feed.offsetAfter(index);
     const online = this.#ownLinks.filter(({ phase }) => phase === 'online');
@@ -199,8 +199,8 @@ export class Replicas implements LocalReplicas {
     return count + this.#retention.countWith(offset);
   }
 
-  get #hasReaders(): boolean {
-    return this.#links.size > 0 || this.#retention.hasReaders;
+  get #hasConsumers(): boolean {
+    return this.#links.size > 0 || this.#retention.hasConsumers;
   }
 
   /** Those that get this group's own feed. */
@@ -241,7 +241,7 @@ export class Replicas implements LocalReplicas {
     this.#entries.retains =
       replica.servesReads && feed !== null ? this.#retention.lowest : undefined;
     this.#entries.needsTimes = feed !== null && this.#ownLinks.some((link) => link.needsTimes);
-    this.#entries.look(replica, this.#hasReaders);
+    this.#entries.look(replica, this.#hasConsumers);
   }
 
   readonly #keepsFrom = (end: number): number => {

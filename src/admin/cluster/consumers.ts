@@ -3,12 +3,12 @@ import { findLeader } from './leaders.ts';
 import type { Nodes } from './nodes.ts';
 import { type Group, serversOf, shortId, slotFacts } from './survey.ts';
 
-/** In ms. A reader that takes longer makes a new copy of the dataset. */
+/** In ms. A consumer that takes longer makes a new copy of the dataset. */
 const PATIENCE = 45_000;
 const POLL = 250;
 
 /** Waits until standbys and archives have stored the last writes of a group that is to be dissolved. */
-export async function awaitReaders(nodes: Nodes, group: Group): Promise<void> {
+export async function awaitConsumers(nodes: Nodes, group: Group): Promise<void> {
   const name = `group ${shortId(group.id)}`;
   let isNeeded = group.leader?.status.feed.isNeeded === true;
   if (isNeeded)
