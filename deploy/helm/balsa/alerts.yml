@@ -202,18 +202,6 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} no longer follows its Redis. See source_problem in INFO replication."
-      - alert: BalsaCopyBehind
-        expr: max by (job) (balsa_source_cut_age_seconds{job=~".+"} > 30 or balsa_replica_cut_age_seconds{job=~".+"} > 30)
-        for: 30s
-        labels: { severity: warning }
-        annotations:
-          summary: "A disaster would cost {{ $labels.job }} the last {{ $value | humanizeDuration }} of writes. Run balsa-admin cluster status at both sites."
-      - alert: BalsaCopyGone
-        expr: count by (job) (max_over_time(balsa_replica_cut_age_seconds{job=~".+"}[6h])) unless count by (job) (balsa_replica_cut_age_seconds{job=~".+"})
-        for: 2m
-        labels: { severity: warning }
-        annotations:
-          summary: "No standby or archive follows {{ $labels.job }} any more. Start it, and read its log."
       - alert: BalsaReplicaSilent
         expr: redis_connected_slave_lag_seconds{job=~".+",job=~".*balsa.*",slave_state="online"} > 30
         labels: { severity: warning }
