@@ -23,6 +23,7 @@ export const CLOCK_READERS: Readonly<Record<string, string>> = {
   'test/system/libraries/redlock.test.ts': 'gives up a lock that is about to expire',
   'test/system/migration/change-feed.test.ts': 'chooses a date to restore',
   'test/system/migration/source-habits.test.ts': 'chooses a date to restore',
+  'test/system/replicas/disaster.test.ts': 'chooses dates to restore',
   'test/system/sharding/clients.test.ts': 'orders the events of two processes',
   'test/world/level-files/orphans.test.ts': 'sets the date of a file',
   'test/world/real-snapshot-store.test.ts': 'replaces the clock',

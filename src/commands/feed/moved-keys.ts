@@ -1,6 +1,6 @@
 /**
- * The keys of a move in the feed, from level 4 on. Replicas of one group need them all. Consumers of the whole
- * cluster have them already, and need only those that may expire on the way, which no group reports.
+ * The keys of a move in the feed, from level 4 on. Replicas of one group need them all. Consumers of the
+ * whole cluster have them already, and need only those that may expire on the way, which no group reports.
  */
 import { HashValue } from '../../keyspace/hash/value.ts';
 import type { Database, Keyspace } from '../../keyspace/keyspace.ts';

@@ -179,7 +179,7 @@ export function emptyDataset({ keyspace, budget }: RunContext): void {
   emptyDatabases(keyspace);
 }
 
-export function emptyDatabases(keyspace: Keyspace): void {
+function emptyDatabases(keyspace: Keyspace): void {
   for (const database of keyspace.databases()) if (database.size > 0) database.flush();
   dropStagedIndexes(keyspace);
   keyspace.programs.delete(PARTIAL_KEY, 0);
