@@ -62,6 +62,12 @@ export const REPLACED = [
 /** Exports that the sources no longer have, as module, name, type and value. */
 export const DROPPED = [
   [
+    'commands/load/load-entry',
+    'emptyDatabases',
+    '(keyspace: Keyspace) => void',
+    'flushDatabases',
+  ],
+  [
     'commands/load/state',
     'isLoadDone',
     '(keyspace: Keyspace, id: string) => boolean',

@@ -140,7 +140,7 @@ export function makeWay(context: RunContext, keeps: boolean): void {
 }
 
 export function dropLoaded(keyspace: Keyspace): void {
-  emptyDatabases(keyspace);
+  flushDatabases(keyspace);
   takeStagedLibraries(keyspace);
 }
 
@@ -176,10 +176,10 @@ export function loadPiece(
 export function emptyDataset({ keyspace, budget }: RunContext): void {
   dropLibraries(keyspace, null, budget);
   noteFlush(keyspace, FLUSH_LIBRARIES);
-  emptyDatabases(keyspace);
+  flushDatabases(keyspace);
 }
 
-function emptyDatabases(keyspace: Keyspace): void {
+function flushDatabases(keyspace: Keyspace): void {
   for (const database of keyspace.databases()) if (database.size > 0) database.flush();
   dropStagedIndexes(keyspace);
   keyspace.programs.delete(PARTIAL_KEY, 0);
