@@ -12,7 +12,10 @@ import type { StatusSource } from './source.ts';
 const POLL_INTERVAL = 1000;
 /** Milliseconds for which a member must be fit before it gets leadership. Each attempt doubles them. */
 const FIRST_PROBATION = 5000;
-const MAX_PROBATION = 320_000;
+const MAX_PROBATION = 20_000;
+/** After so many attempts, leading is probably what makes the member fail, so they become rare. */
+const QUICK_ATTEMPTS = 10;
+const LONG_PROBATION = 320_000;
 /** After so many ms without an attempt or a relapse, the probation is the first one again. */
 const CALM_TIME = 600_000;
 /** Milliseconds for which a leader that was told to hand over does not take leadership back. */
@@ -39,7 +42,7 @@ export class LeaderReturn {
   readonly #server: StatusSource;
   readonly #peers: PeerQuestions;
   readonly #candidates: Map<NodeId, Candidate> = new Map();
-  #probation: number = FIRST_PROBATION;
+  #attempts = 0;
   #troubledAt: number = Number.NEGATIVE_INFINITY;
   #toldAt: number = Number.NEGATIVE_INFINITY;
   #heldUntil: number = Number.NEGATIVE_INFINITY;
@@ -89,7 +92,7 @@ export class LeaderReturn {
 
   #poll(replica: Replica): void {
     const now = this.#server.now();
-    if (now > this.#troubledAt + CALM_TIME) this.#probation = FIRST_PROBATION;
+    if (now > this.#troubledAt + CALM_TIME) this.#attempts = 0;
     const voters = dataVoterIds(replica.raft.configuration).filter((id) => id !== replica.self);
     for (const id of this.#candidates.keys()) if (!voters.includes(id)) this.#candidates.delete(id);
     for (const id of voters) {
@@ -124,7 +127,7 @@ export class LeaderReturn {
       return;
     }
     candidate.fitSince ??= now;
-    const left = candidate.fitSince + this.#probation - now;
+    const left = candidate.fitSince + probationAfter(this.#attempts) - now;
     candidate.obstacle = `takes over in ${Math.max(1, Math.ceil(left / 1000))} s, if it stays ready`;
     if (left <= 0) this.#handOver(replica, id);
   }
@@ -143,10 +146,15 @@ export class LeaderReturn {
     logger.notice(
       `Transferring leadership to node ${id}: it is in the preferred zone ${zoneText(settings.raftLeaderZone)}`,
     );
-    this.#probation = Math.min(2 * this.#probation, MAX_PROBATION);
+    this.#attempts++;
     this.#troubledAt = this.#server.now();
     for (const candidate of this.#candidates.values()) candidate.fitSince = null;
   }
+}
+
+function probationAfter(attempts: number): number {
+  if (attempts >= QUICK_ATTEMPTS) return LONG_PROBATION;
+  return Math.min(FIRST_PROBATION * 2 ** attempts, MAX_PROBATION);
 }
 
 function newCandidate(now: number): Candidate {

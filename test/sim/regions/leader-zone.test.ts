@@ -30,6 +30,18 @@ t.test('another zone takes over, and leadership returns after the outage', async
   t.match(await s.admin('status', home), /prefers zone a/);
 });
 
+t.test('it returns within 30 s after each of many outages, but not for ever', async (t) => {
+  const { s, home } = led('abc');
+  let outages = 0;
+  for (; home.leads && outages < 30; outages++) {
+    s.cutOff(home);
+    s.pass(4000);
+    s.heal();
+    s.pass(30_000);
+  }
+  t.ok(outages > 10 && outages < 30, `${outages} outages`);
+});
+
 t.test('a member on a flaky link gets no leadership', async (t) => {
   const { s, home, nodes, returns } = led('bca');
   for (let i = 0; i < 8; i++) {
