@@ -55,6 +55,9 @@ resources:
 spread:
   hosts: required  # or preferred
   zones: preferred  # or required
+# The zone in which each group's leader should be. Group 0 takes the first, and a short list is repeated.
+# The pods need the label topology.kubernetes.io/zone. A change restarts the groups concerned.
+leaderZones: []
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""

@@ -30,6 +30,7 @@ t.test('the chart is sound, and refuses bad values', { skip }, async (t) => {
     'groups=0',
     'replicas=null',
     'spread.zones=yes',
+    'leaderZones=eu',
     'backup.enabled=true',
   ]) {
     t.has(await render(values), { code: 1 }, values);
@@ -85,6 +86,15 @@ t.test(
     t.equal(small.spec.template.spec.containers[0].image, `balsa:${VERSION}`);
   },
 );
+
+t.test('the groups take the preferred zones in turns', { skip }, async (t) => {
+  const zones = async (values: string) =>
+    [...(await render(values)).out.matchAll(/--raft.leader-zone\s+- "(.*)"/g)].map(
+      ([, one]) => one,
+    );
+  t.same(await zones('groups=3,leaderZones={eu,us}'), ['eu', 'us', 'eu']);
+  t.same(await zones('leaderZones=null'), []);
+});
 
 t.test('the usual values reach the pods', { skip }, async (t) => {
   const values = [

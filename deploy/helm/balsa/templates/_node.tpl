@@ -61,6 +61,10 @@ spec:
         - --raft.slot-config
         - ""
         {{- end }}
+        {{- with .Values.leaderZones }}
+        - --raft.leader-zone
+        - {{ index . (mod $group (len .)) | quote }}
+        {{- end }}
         {{- include "balsa.options" . | nindent 8 }}
       ports:
         - { name: redis, containerPort: 6379 }
