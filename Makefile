@@ -43,7 +43,7 @@ CRASHES := sim/disks/bound/making-way sim/disks/repair/crashes raftlog/segments/
 DRAWN := $(shell date +%s)
 
 # What is given on the command line and not empty goes to the program, which knows what it means.
-JEPSEN_NAMES := TIME RETRY WORKLOAD FAULTS SEED NODES GROUPS CLIENTS EVERY HOSTS PROXY STANDALONE LOG SYSTEM SERVERS REPORT PLANTED
+JEPSEN_NAMES := TIME RETRY WORKLOAD FAULTS SEED NODES GROUPS CLIENTS EVERY HOSTS PROXY STANDALONE REGIONS LOG SYSTEM SERVERS REPORT PLANTED
 flags = $(foreach name,$(1),$(if $(filter command% environment%,$(origin $(name))),$(if $($(name)),--$(shell echo $(name) | tr A-Z_ a-z-)='$($(name))')))
 JEPSEN = node --enable-source-maps dist/test/jepsen/main.js $(call flags,$(JEPSEN_NAMES))
 
@@ -54,7 +54,7 @@ PROGRAM_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen exa
 # A build of the commit FROM.
 PREVIOUS = $(CURDIR)/tmp/balsa-$(shell git rev-parse --short --verify '$(FROM)^{commit}')
 
-.PHONY: help cluster cluster-clean build lint test bench bench-against bench-check swarm swarm-cover sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-cross jepsen-matrix
+.PHONY: help cluster cluster-clean build lint test bench bench-against bench-check swarm swarm-cover sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-cross jepsen-regions jepsen-matrix
 .PHONY: soak compile test-costs check-release conformance-json damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
 
 help:  ## prints this
@@ -202,6 +202,10 @@ jepsen-sharded: build  ## three pairs with witnesses, through moves, partitions,
 jepsen-cross: build  ## transactions across three groups, through moves, partitions and kills (TIME=60 WORKLOAD=appends,banks,leases,pipelines)
 	@$(JEPSEN) --groups 3 --nodes 6 --standalone yes --log default --workload appends,banks,leases,pipelines \
 	  --faults moves,partition,kill-coordinator $(call flags,NODES LOG WORKLOAD FAULTS)
+
+jepsen-regions: build  ## three groups and a reader in three distant regions, through partitions, kills and moves (TIME=60 WORKLOAD=)
+	@$(JEPSEN) --regions yes --groups 3 --nodes 10 --standalone yes --log default --every 20 \
+	  --faults partition-region,kill-leader,moves $(call flags,NODES LOG EVERY FAULTS)
 
 jepsen-matrix: build  ## every kind of fault with every workload: two hours (TIME=60 LANES=1)
 	@node dist/test/jepsen/matrix.js --time '$(or $(TIME),60)' --lanes '$(or $(LANES),1)'

@@ -27,6 +27,7 @@ export interface Options {
   readonly proxy: 'some' | 'all' | 'reads';
   /** Clients use the standalone ports, and transactions span slots. */
   readonly isStandalone: boolean;
+  readonly hasRegions: boolean;
   readonly log: 'small' | 'default';
   /** What to type to repeat the run of one workload. */
   command(workload: string): string;
@@ -50,6 +51,8 @@ violation, or 3 if one proved nothing.
   HOSTS=auto           namespaces (root, Linux) or proxies
   PROXY=some           every other node proxies; all; reads: all, and followers answer reads
   STANDALONE=no        yes: clients use the standalone ports, and appends, banks and leases span slots
+  REGIONS=no           yes: three regions 20, 70 and 140 ms apart, through proxies. Groups have
+                       preferred zones and lease reads; their members beyond the third are readers
   LOG=small            1 MB, so that every run has snapshots; default: the server's own limit
   SERVERS=host:port,…  tests servers that run already; faults are up to you
   SYSTEM=balsa         redis: a primary with replicas, and a promotion
@@ -105,6 +108,7 @@ const FLAGS = {
   report: { ...TEXT, default: '.jepsen' },
   proxy: { ...TEXT, default: '' },
   standalone: { ...TEXT, default: '' },
+  regions: { ...TEXT, default: '' },
   log: { ...TEXT, default: '' },
   planted: { ...TEXT, default: '' },
 } as const;
@@ -129,7 +133,12 @@ export function readOptions(args: readonly string[]): Options | null {
   const system = oneOf('SYSTEM', values.system, ['balsa', 'redis']);
   const groups = whole('GROUPS', values.groups || '1', 1, system === 'balsa' ? MAX_NODES : 1);
   values.nodes ||= groups === 1 ? '5' : String(3 * groups);
+  const hasRegions = oneOf('REGIONS', values.regions || 'no', ['yes', 'no']) === 'yes';
+  if (hasRegions && (system !== 'balsa' || servers.length > 0 || values.hosts === 'namespaces'))
+    throw new Error('REGIONS=yes starts balsa behind proxies: leave out SYSTEM, SERVERS and HOSTS');
+  if (hasRegions && values.hosts === 'auto') values.hosts = 'proxies';
   return {
+    hasRegions,
     groups,
     time: whole('TIME', values.time, 1),
     retry: values.retry === '' ? null : whole('RETRY', values.retry, 1),

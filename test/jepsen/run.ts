@@ -13,6 +13,7 @@ import type { Options } from './options.ts';
 import { type Preparation, prepare } from './preparation.ts';
 import { doubtsAbout } from './proof.ts';
 import type { RunRecord } from './record.ts';
+import { REGIONS } from './regions.ts';
 import { Balsa } from './systems/balsa.ts';
 import { Given } from './systems/given.ts';
 import { Redis } from './systems/redis.ts';
@@ -74,7 +75,8 @@ function systemFor(
   if (options.proxy !== 'some') words.push('--raft.follower-proxy', 'yes');
   if (options.proxy === 'reads') words.push('--raft.follower-reads', 'yes');
   const { planted, isStandalone } = options;
-  const setup = { hosts, folder, words, environment, planted, isStandalone };
+  const leaderZone = options.hasRegions ? REGIONS[0] : undefined;
+  const setup = { hosts, folder, words, environment, planted, isStandalone, leaderZone };
   return options.groups === 1 ? new Balsa(setup) : new Sharded(setup, options.groups);
 }
 

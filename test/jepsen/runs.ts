@@ -46,11 +46,11 @@ async function verdictOf(workload: string, around: Surroundings): Promise<string
 }
 
 async function openHosts(
-  { nodes, servers }: Options,
+  { nodes, servers, hasRegions }: Options,
   hub: string | null,
 ): Promise<Surroundings['hosts']> {
   if (servers !== null) return null;
-  return hub === null ? await Proxies.open(nodes) : new Namespaces(hub, nodes);
+  return hub === null ? await Proxies.open(nodes, hasRegions) : new Namespaces(hub, nodes);
 }
 
 function tell(record: RunRecord, folder: string): void {

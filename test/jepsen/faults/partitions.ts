@@ -1,3 +1,4 @@
+import { regionOf } from '../regions.ts';
 import type { Node } from '../systems/node.ts';
 import { type Fault, type Ground, majority, namesOf, type Ongoing, pick, some } from './fault.ts';
 
@@ -33,6 +34,15 @@ export const partitions: readonly Fault[] = [
     async begin(ground) {
       const alone = [await ground.leader()];
       return separate(ground, alone, without(ground.nodes, alone));
+    },
+  },
+  {
+    name: 'partition-region',
+    about: 'every third node, which is a region with REGIONS=yes, is cut off from the others',
+    async begin(ground) {
+      const region = regionOf(pick(ground.random, ground.nodes));
+      const inside = ground.nodes.filter((node) => regionOf(node) === region);
+      return separate(ground, inside, without(ground.nodes, inside));
     },
   },
   {

@@ -1,58 +1,49 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
+import { pathToFileURL } from 'node:url';
+import { compiled } from '../../checkout.ts';
 import { freePort } from '../../support/real-cluster.ts';
+import { regionOf, roundTrip } from '../regions.ts';
 import type { Direction, Host, Hosts, Trouble } from './hosts.ts';
 
 const LOOPBACK = '127.0.0.1';
 /** TCP notices a lost packet after about this long, in ms, and sends it again. */
 const RESENT_AFTER = 200;
-/** A node says in its greeting to another one at which port others reach it. */
-const GREETING = /RAFT\.PEER[\s\S]*?"port":(\d+)/;
 
 /** One direction of one connection. Bytes keep their order, whatever delays them. */
 class Flow {
   readonly #to: Socket;
   readonly #trouble: () => Trouble | undefined;
-  readonly #waiting: Buffer[] = [];
+  readonly #latency: number;
+  /** Null stands for the end of the connection. */
+  readonly #waiting: { readonly bytes: Buffer | null; readonly due: number }[] = [];
   #timer: NodeJS.Timeout | null = null;
-  #hasEnded = false;
 
-  constructor(to: Socket, trouble: () => Trouble | undefined) {
+  constructor(to: Socket, latency: number, trouble: () => Trouble | undefined) {
     this.#to = to;
+    this.#latency = latency;
     this.#trouble = trouble;
   }
 
-  push(bytes: Buffer): void {
-    this.#waiting.push(bytes);
-    this.go();
-  }
-
-  /** The sender is gone; the other side learns that after everything else. */
-  end(): void {
-    this.#hasEnded = true;
+  push(bytes: Buffer | null, extraDelay = 0): void {
+    const delay = this.#latency + extraDelay + delayOf(this.#trouble());
+    this.#waiting.push({ bytes, due: performance.now() + delay });
     this.go();
   }
 
   /** Sends what may pass now. */
   go(): void {
-    if (this.#timer !== null) return;
-    const trouble = this.#trouble();
-    if (trouble?.kind === 'cut') return;
-    const count = this.#waiting.length;
-    const delay = count === 0 ? 0 : delayOf(trouble);
-    if (delay === 0) {
-      this.#send(count);
-      return;
+    if (this.#timer !== null || this.#trouble()?.kind === 'cut') return;
+    // Timers have steps of a millisecond, so this rounds.
+    while (this.#waiting[0]?.due < performance.now() + 0.5) {
+      const { bytes } = this.#waiting.shift();
+      if (bytes === null) this.#to.destroy();
+      else this.#to.write(bytes);
     }
+    if (this.#waiting.length === 0) return;
     this.#timer = setTimeout(() => {
       this.#timer = null;
-      this.#send(count);
       this.go();
-    }, delay);
-  }
-
-  #send(count: number): void {
-    for (const bytes of this.#waiting.splice(0, count)) this.#to.write(bytes);
-    if (this.#hasEnded && this.#waiting.length === 0) this.#to.destroy();
+    }, this.#waiting[0].due - performance.now());
   }
 }
 
@@ -71,20 +62,22 @@ interface Passage {
 
 /**
  * Nodes on this machine, each behind a proxy whose address it gives to the others. For systems without
- * namespaces, or users without root.
+ * namespaces, users without root, and regions: not every kernel can delay packets.
  */
 export class Proxies implements Hosts {
   readonly about = 'TCP proxies on the loopback interface; cut links carry nothing';
-  readonly hosts: readonly Host[];
+  readonly hosts: Host[] = [];
   readonly #servers: Server[] = [];
   readonly #passages: Set<Passage> = new Set();
+  readonly #entrances: Map<string, number> = new Map();
+  readonly #hasRegions: boolean;
   #directions: readonly Direction[] = [];
 
-  private constructor(hosts: readonly Host[]) {
-    this.hosts = hosts;
+  private constructor(hasRegions: boolean) {
+    this.#hasRegions = hasRegions;
   }
 
-  static async open(count: number): Promise<Proxies> {
+  static async open(count: number, hasRegions = false): Promise<Proxies> {
     const hosts: Host[] = [];
     for (let i = 1; i <= count; i++) {
       const listens = { address: LOOPBACK, port: await freePort() };
@@ -97,30 +90,47 @@ export class Proxies implements Hosts {
         prefix: [],
       });
     }
-    const proxies = new Proxies(hosts);
-    await Promise.all(hosts.map((host) => proxies.#listen(host)));
+    const proxies = new Proxies(hasRegions);
+    for (const host of hosts) await proxies.#add(host, hosts);
     return proxies;
   }
 
-  #listen(host: Host): Promise<void> {
+  /** The port that one node really dials for another. */
+  entrance(from: string, to: string): number {
+    return this.#entrances.get(`${from} ${to}`);
+  }
+
+  async #add(host: Host, all: readonly Host[]): Promise<void> {
+    await this.#listen(null, host, host.port);
+    const routes = pathToFileURL(compiled('test/jepsen/hosts/routes.ts'));
+    for (const other of all) {
+      const port = await this.#listen(host.name, other, 0);
+      this.#entrances.set(`${host.name} ${other.name}`, port);
+      routes.searchParams.set(`${other.port}`, `${port}`);
+    }
+    const options = `${process.env['NODE_OPTIONS'] ?? ''} --import=${routes}`;
+    this.hosts.push({ ...host, prefix: ['env', `NODE_OPTIONS=${options}`] });
+  }
+
+  #listen(from: string | null, host: Host, port: number): Promise<number> {
     const server = createServer((socket) => {
       socket.on('error', () => {});
-      socket.once('data', (first) => this.#pass(host, socket, first));
+      socket.once('data', (first) => this.#pass(from, host, socket, first));
     });
     this.#servers.push(server);
     return new Promise((resolve, reject) => {
       server.once('error', reject);
-      server.listen(host.port, LOOPBACK, () => resolve());
+      server.listen(port, LOOPBACK, () => resolve(server.address().port));
     });
   }
 
-  #pass(host: Host, caller: Socket, first: Buffer): void {
-    const port = Number(GREETING.exec(first.toString('latin1'))?.[1]);
-    const from = this.hosts.find((other) => other.port === port)?.name ?? null;
+  #pass(from: string | null, host: Host, caller: Socket, first: Buffer): void {
     const called = connect(host.listens.port, LOOPBACK);
     const to = host.name;
-    const there = new Flow(called, () => this.#trouble(from, to));
-    const back = new Flow(caller, () => this.#trouble(to, from));
+    const isDelayed = this.#hasRegions && from !== null;
+    const latency = isDelayed ? roundTrip(regionOf({ name: from }), regionOf(host)) / 2 : 0;
+    const there = new Flow(called, latency, () => this.#trouble(from, to));
+    const back = new Flow(caller, latency, () => this.#trouble(to, from));
     const close = (): void => {
       caller.resetAndDestroy();
       called.resetAndDestroy();
@@ -133,14 +143,15 @@ export class Proxies implements Hosts {
     called.on('data', (bytes: Buffer) => back.push(bytes));
     called.on('error', () => {});
     caller.on('close', () => {
-      there.end();
+      there.push(null);
       if (called.destroyed) this.#passages.delete(passage);
     });
     called.on('close', () => {
-      back.end();
+      back.push(null);
       if (caller.destroyed) this.#passages.delete(passage);
     });
-    there.push(first);
+    // TCP's handshake takes a round trip.
+    there.push(first, 2 * latency);
   }
 
   #trouble(from: string | null, to: string | null): Trouble | undefined {

@@ -5,6 +5,7 @@ import { ROOT } from '../../checkout.ts';
 import { SERVER } from '../../support/real-node.ts';
 import type { Host, Hosts } from '../hosts/hosts.ts';
 import type { LeaderChange } from '../record.ts';
+import { REGIONS, regionOf } from '../regions.ts';
 import { type Fields, infoOf, type Launch, Node } from './node.ts';
 import { cannot, type System } from './system.ts';
 
@@ -21,6 +22,13 @@ export interface BalsaOptions {
   readonly planted: string | null;
   /** Clients use the standalone ports. */
   readonly isStandalone?: boolean;
+  /** With it the nodes are in regions. The first one in each votes, and the others are readers. */
+  readonly leaderZone?: string;
+}
+
+/** What the leader had applied when all nodes first followed it. Under load, distant ones always lag. */
+interface Goal {
+  index?: number;
 }
 
 async function erase(node: Node): Promise<void> {
@@ -61,6 +69,7 @@ export class Balsa implements System {
       ...(isStandalone ? ['--raft.standalone-port', String(host.standalonePort)] : []),
       // The keys of scripts must stay in several groups, or no transaction would cross them.
       ...(isStandalone ? ['--raft.auto-placement', 'no'] : []),
+      ...this.#regionWords(host),
       ...['--raft.follower-proxy', relays ? 'yes' : 'no', ...words],
     ];
     const start =
@@ -70,6 +79,20 @@ export class Balsa implements System {
       words: [...start, ...own],
       environment: environment(host),
     };
+  }
+
+  #regionWords(host: Host): string[] {
+    const { leaderZone } = this.#options;
+    if (leaderZone === undefined) return [];
+    const votes = this.#voters.some((node) => node.host === host);
+    return [
+      ...['--availability-zone', regionOf(host), '--raft.leader-zone', leaderZone],
+      ...['--raft.quorum-reads', 'lease', '--raft.reader', votes ? 'no' : 'yes'],
+    ];
+  }
+
+  get #voters(): readonly Node[] {
+    return this.#options.leaderZone ? this.nodes.slice(0, REGIONS.length) : this.nodes;
   }
 
   readonly promote: () => Promise<never> = cannot('promote: its nodes elect their leader');
@@ -119,7 +142,7 @@ export class Balsa implements System {
         info['raft_is_voting'] === 'yes' &&
         info['raft_storage_status'] === 'ok' &&
         (!needsWitness || info['raft_witness_status'] === 'ok');
-      const late = this.nodes.filter((_, i) => !isWhole(infos[i]));
+      const late = this.#voters.filter((_, i) => !isWhole(infos[i]));
       return late.map(({ name }) => `${name} lacks its vote or its witness`).join(', ');
     });
   }
@@ -141,7 +164,8 @@ export class Balsa implements System {
   }
 
   recover(): Promise<void> {
-    return this.#until('come together again', () => this.#unsettled());
+    const goal: Goal = {};
+    return this.#until('come together again', () => this.#unsettled(goal));
   }
 
   /** Starts and joins nodes until `obstacle` is empty. */
@@ -166,20 +190,23 @@ export class Balsa implements System {
     }
   }
 
-  /** Empty if all nodes vote, follow one leader, and have applied what it has. */
-  async #unsettled(): Promise<string> {
+  /** Empty if all nodes have their votes, follow one leader, and have reached the goal. */
+  async #unsettled(goal: Goal): Promise<string> {
     const infos = await Promise.all(this.nodes.map((node) => infoOf(node, 'raft')));
     const values = (field: string): string[] => [
       ...new Set(infos.map((info) => info[field] ?? '')),
     ];
     const leaders = infos.filter((info) => info['raft_role'] === 'leader').length;
     if (leaders !== 1) return `${leaders} leaders`;
-    for (const field of ['raft_leader_id', 'raft_current_term', 'raft_last_applied_index']) {
+    for (const field of ['raft_leader_id', 'raft_current_term']) {
       if (values(field).length !== 1) return `${field} is ${values(field).join(', ')}`;
     }
+    const applied = values('raft_last_applied_index').map(Number);
+    goal.index ??= Math.max(...applied);
+    if (Math.min(...applied) < goal.index) return `the applied indexes are ${applied.join(', ')}`;
     // A witness may vote too.
     const [voting = ''] = values('raft_num_voting_nodes');
-    return Number(voting) >= this.nodes.length ? '' : `${voting} nodes vote`;
+    return Number(voting) >= this.#voters.length ? '' : `${voting} nodes vote`;
   }
 
   async inspect(): Promise<readonly string[]> {

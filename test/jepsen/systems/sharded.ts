@@ -4,6 +4,7 @@ import { SLOTS } from '../../../src/slots/key-slot.ts';
 import { formatRanges, within } from '../../../src/slots/ranges.ts';
 import { served } from '../../../src/slots/state.ts';
 import { pick } from '../faults/fault.ts';
+import { REGIONS } from '../regions.ts';
 import { Balsa, type BalsaOptions } from './balsa.ts';
 import type { Node } from './node.ts';
 import { cannot, type System } from './system.ts';
@@ -19,39 +20,40 @@ export class Sharded implements System {
   readonly electionTimeout = 1000;
   readonly nodes: readonly Node[];
   readonly addresses: Balsa['addresses'];
-  readonly #groups: readonly Balsa[];
+  readonly groups: readonly Balsa[];
   /** The group whose leader the faults aim at. It changes with each move. */
   #watched = 0;
 
   constructor(options: BalsaOptions, count: number) {
     const { hosts } = options.hosts;
     const part = (total: number, i: number): number => Math.round((total * i) / count);
-    this.#groups = Array.from({ length: count }, (_, i) => {
+    this.groups = Array.from({ length: count }, (_, i) => {
       const own = hosts.slice(part(hosts.length, i), part(hosts.length, i + 1));
       const slots = ['--raft.slot-config', `${part(SLOTS, i)}:${part(SLOTS, i + 1) - 1}`];
       return new Balsa({
         ...options,
         hosts: { ...options.hosts, hosts: own },
+        leaderZone: options.leaderZone && REGIONS[i % REGIONS.length],
         words: [...options.words, ...slots],
       });
     });
-    this.nodes = this.#groups.flatMap(({ nodes }) => nodes);
-    this.addresses = this.#groups.flatMap(({ addresses }) => addresses);
+    this.nodes = this.groups.flatMap(({ nodes }) => nodes);
+    this.addresses = this.groups.flatMap(({ addresses }) => addresses);
   }
 
   readonly promote = cannot('promote: its nodes elect their leader');
 
   async start(): Promise<void> {
-    await Promise.all(this.#groups.map((group) => group.start()));
+    await Promise.all(this.groups.map((group) => group.start()));
     const { address, port } = this.nodes[0].host;
-    for (const { nodes } of this.#groups.slice(1))
+    for (const { nodes } of this.groups.slice(1))
       await nodes[0].order('CLUSTER', 'MEET', address, String(port));
     await this.recover();
     await this.readmit();
   }
 
   #groupOf(node: Node): Balsa {
-    return this.#groups.find(({ nodes }) => nodes.includes(node));
+    return this.groups.find(({ nodes }) => nodes.includes(node));
   }
 
   join(node: Node): Promise<void> {
@@ -68,16 +70,16 @@ export class Sharded implements System {
   }
 
   async readmit(): Promise<void> {
-    await Promise.all(this.#groups.map((group) => group.readmit(true)));
+    await Promise.all(this.groups.map((group) => group.readmit(true)));
   }
 
   leader(): ReturnType<System['leader']> {
-    return this.#groups[this.#watched].leader();
+    return this.groups[this.#watched].leader();
   }
 
   /** Moves what one group has of a random half of the slots to another group. */
   async move(random: Prng): Promise<void> {
-    this.#watched = random.below(this.#groups.length);
+    this.#watched = random.below(this.groups.length);
     const { node: name } = await this.leader();
     const source = this.nodes.find((node) => node.name === name);
     if (source === undefined) throw new Error('the group has no leader');
@@ -93,7 +95,7 @@ export class Sharded implements System {
   }
 
   async recover(): Promise<void> {
-    await Promise.all(this.#groups.map((group) => group.recover()));
+    await Promise.all(this.groups.map((group) => group.recover()));
     for (
       const deadline = performance.now() + SETTLE_TIMEOUT;
       performance.now() < deadline;
@@ -101,7 +103,7 @@ export class Sharded implements System {
     ) {
       const states = (await Promise.all(this.nodes.map(slotStateOf))).map(({ state }) => state);
       const isStill = states.every(
-        (state) => state?.departure === null && state.groups.length === this.#groups.length,
+        (state) => state?.departure === null && state.groups.length === this.groups.length,
       );
       if (isStill && new Set(states.map(({ ranges }) => JSON.stringify(ranges))).size === 1) return;
     }
@@ -109,6 +111,6 @@ export class Sharded implements System {
   }
 
   async inspect(): Promise<readonly string[]> {
-    return (await Promise.all(this.#groups.map((group) => group.inspect()))).flat();
+    return (await Promise.all(this.groups.map((group) => group.inspect()))).flat();
   }
 }
