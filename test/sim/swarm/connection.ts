@@ -148,16 +148,16 @@ export class Connection {
     const all = this.#run.fleet.nodes.filter(({ isWitness }) => !isWitness);
     const { home } = this.#run;
     if (home !== null && all.includes(home) && home.isVoter && !this.#hasFailed) return home;
-    const voters = all.filter(({ isVoter }) => isVoter);
+    const members = all.filter(({ hasJoined }) => hasJoined);
     const running = all.filter(({ machine }) => machine.running);
-    const good = voters.length > 0 && this.#random.chance(0.9) ? voters : running;
+    const good = members.length > 0 && this.#random.chance(0.9) ? members : running;
     return pick(this.#random, good.length > 0 ? good : this.#run.fleet.all.slice(0, 1));
   }
 
   async #exchange(commands: readonly Words[], { isGreeting = false, gap = 0 }): Promise<Result[]> {
     const run = this.#run;
     const [client, node, start] = [this.#client as SimClient, this.#node as Node, run.now];
-    const wasVoter = node.isVoter;
+    const wasMember = node.hasJoined;
     const isStandalone = this.#isStandalone;
     const one = (words: Words): Promise<Result> =>
       run.tasks.wait((done) => {
@@ -179,7 +179,7 @@ export class Connection {
     );
     const { expects } = this.#options;
     const context = {
-      wasVoter,
+      wasMember,
       expects,
       wasRedirected: results.some(isMoved),
       usedAt: this.#usedAt,

@@ -73,6 +73,16 @@ export class Node extends SimNode {
     return this.settings['raft.witness'] === 'yes';
   }
 
+  get isReader(): boolean {
+    return this.settings['raft.reader'] === 'yes';
+  }
+
+  /** Whether it is a voter or a reader of its group, by its own log. */
+  get hasJoined(): boolean {
+    const { replica } = this;
+    return this.isVoter || replica?.member(replica.self)?.isReader === true;
+  }
+
   /** Its own membership, and the witnesses that it hosts. */
   get members(): Replica[] {
     if (!this.machine.running || this.server === null) return [];
@@ -141,7 +151,7 @@ export class Group {
     return this.voters.length === 0 || 2 * running.length > this.voters.length;
   }
 
-  /** All its members run, vote and are nearly up to date, and no change of members is under way. */
+  /** All its members run, have joined and are nearly up to date, and no change of members is under way. */
   get isWhole(): boolean {
     const leader = this.leader?.replica;
     if (leader?.servesReads !== true) return false;
@@ -152,8 +162,8 @@ export class Group {
       JSON.stringify(raft.committedConfiguration.members) === JSON.stringify(configuration.members);
     return (
       committedConfiguration === configuration &&
-      configuration.members.every(({ id, voting }) =>
-        members.some((member) => member.self === id && voting && agrees(member)),
+      configuration.members.every(({ id, voting, isReader }) =>
+        members.some((member) => member.self === id && (voting || isReader) && agrees(member)),
       )
     );
   }

@@ -24,7 +24,7 @@ function accepts(run, node, key, { reply = new ErrorReply('TIMEOUT no reply'), t
     isAnswered: true,
     isStandalone: true,
   };
-  judge(run, result, { wasVoter: true, wasRedirected: false, usedAt: start });
+  judge(run, result, { wasMember: true, wasRedirected: false, usedAt: start });
   const { problem } = run;
   run.problem = null;
   return problem === null;

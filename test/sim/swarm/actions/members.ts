@@ -21,14 +21,16 @@ const newRemovals = (): { running: number; endedAt: number } => ({
 export function isSafeToLose(run: Run, nodes: readonly Node[], except?: Group): boolean {
   const { running, endedAt } = run.state(newRemovals);
   if (run.isDamaged || running > 0 || run.now < endedAt + REMOVAL) return false;
-  if (!nodes.every(({ isVoter, isWitness }) => isVoter || isWitness)) return false;
+  if (!nodes.every(({ hasJoined, isWitness }) => hasJoined || isWitness)) return false;
   return run.fleet.groups.every((group) => {
     const lost = nodes
       .flatMap(({ members }) => members)
       .filter((m) => m.clusterId === group.clusterId);
     const isConcerned = group.voters.some(({ host }) => nodes.includes(run.fleet.at(host)));
     if (nodes.length > 0 && except === undefined && lost.length === 0 && !isConcerned) return true;
-    const data = group.members.filter((member) => !member.isWitness && !lost.includes(member));
+    const data = group.members.filter(
+      (member) => !member.isWitness && !member.settings.raftReader && !lost.includes(member),
+    );
     const survives = 2 * lost.length < group.voters.length && data.length > 0;
     return group.isWhole && (group === except || survives);
   });
@@ -81,7 +83,11 @@ export const isNamed = (run: Run, node: Node): boolean => run.state(newNamed).in
 export async function emptyNodes(run: Run, count: number, offset?: number): Promise<Node[]> {
   const reserved = run.state(newReserved);
   const isFree = (node: Node): boolean =>
-    node.isEmpty && !reserved.has(node) && !node.isWitness && !('raft.peers' in node.settings);
+    node.isEmpty &&
+    !reserved.has(node) &&
+    !node.isWitness &&
+    !node.isReader &&
+    !('raft.peers' in node.settings);
   const nodes = run.fleet.nodes
     .filter((node) => isFree(node) && !isMissed(run, node))
     .slice(0, count);
@@ -102,12 +108,12 @@ function isMissed({ fleet }: Run, { address }: Node): boolean {
   return fleet.groups.some(({ voters }) => voters.some(({ host }) => host === address.host));
 }
 
-async function joinTo(run: Run, node: Node, group: Group): Promise<boolean> {
+export async function joinTo(run: Run, node: Node, group: Group): Promise<boolean> {
   const voters = group.nodes.filter(({ isVoter }) => isVoter);
   const addresses = voters.map(({ at }) => at);
   // As such a member's warning asks: without its files it would found another cluster.
   for (const { settings, at } of group.nodes)
-    if (settings['raft.peers'] === at && at !== node.at)
+    if (settings['raft.peers'] === at && at !== node.at && !node.isReader)
       settings['raft.peers'] = `${at},${node.at}`;
   if (addresses.length === 0) return false;
   return isSuccess(

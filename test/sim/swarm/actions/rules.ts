@@ -22,6 +22,8 @@ export const placementRule: Feature = {
     const scope =
       old ??
       (random.chance(0.2) ? { db: SPREAD_DATABASE } : { prefix: spreadPrefix(pick(random, TAGS)) });
+    // Only scenarios with `leader-zone` have one.
+    const zone = old ? undefined : node.settings['raft.leader-zone'];
     const args = [
       ...['cluster', old ? 'unkeep' : 'keep', node.at],
       ...('db' in scope ? ['--db', `${scope.db}`] : ['--prefix', scope.prefix]),
@@ -29,10 +31,12 @@ export const placementRule: Feature = {
     ];
     const change = (...more: string[]) =>
       admin(run, [...args, ...more], perhapsInterrupted(random));
-    const { status } = await (random.chance(0.3)
-      ? run.conditions.during('moving', () => change('--gather'))
+    const moves = [...(random.chance(0.3) ? ['--gather'] : []), ...(zone ? ['--zone', zone] : [])];
+    const { status } = await (moves.length > 0
+      ? run.conditions.during('moving', () => change(...moves))
       : change());
     if (status === 0) run.count(old ? 'rules dropped' : 'rules added');
+    if (status === 0 && zone) run.count('rules homed');
     return status === 0;
   },
 };

@@ -17,8 +17,8 @@ export interface Expected {
 
 /** What a connection knows about one of its commands. */
 export interface Context {
-  /** Whether its node was a voter when it was sent. */
-  readonly wasVoter: boolean;
+  /** Whether its node was a voter or a reader when it was sent. */
+  readonly wasMember: boolean;
   /** An earlier command of its pipeline got MOVED. */
   readonly wasRedirected: boolean;
   /** When its connection last had a reply. */
@@ -66,7 +66,7 @@ export class Trial {
   }
 
   get isMember(): boolean {
-    return this.context.wasVoter && this.node.isVoter;
+    return this.context.wasMember && this.node.hasJoined;
   }
 
   get redirects(): boolean {

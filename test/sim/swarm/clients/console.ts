@@ -20,7 +20,7 @@ const ABOUT_DATA = /^(Nothing was changed|The key does not exist)/;
 
 /** The response's JSON; null after an error that some fault explains. */
 async function post(run: Run, node: Node, route: string, parameters: object) {
-  const [start, wasVoter] = [run.now, node.isVoter];
+  const [start, wasMember] = [run.now, node.isVoter];
   const { requirepass } = node.settings;
   const web = new Web(null, node, requirepass ? basic('default', requirepass) : {});
   const body = JSON.stringify({ db: DATABASE, ...parameters });
@@ -36,7 +36,7 @@ async function post(run: Run, node: Node, route: string, parameters: object) {
   judge(
     run,
     { ...sent, ...outcome },
-    { wasVoter, expects: undefined, wasRedirected: false, usedAt: start },
+    { wasMember, expects: undefined, wasRedirected: false, usedAt: start },
   );
   return null;
 }

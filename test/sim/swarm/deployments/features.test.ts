@@ -19,6 +19,8 @@ const CASES = [
   { steps: ['graceful-restart'], count: 'stops judged' },
   { steps: ['upgrade', 'upgrade'], groups: [3, 1], count: 'groups upgraded' },
   { steps: ['export'], groups: [1, 1], count: 'exports read' },
+  { steps: ['leader-zone'], count: 'returns to a preferred zone' },
+  { steps: ['reader'], count: 'bounded reads' },
   { steps: ['recover'], groups: [3, 1], count: 'groups recovered' },
 ];
 

@@ -11,10 +11,11 @@ import { users } from '../clients/users.ts';
 import { lostMajority } from '../faults/lost-majority.ts';
 import { quiet } from '../faults/quiet.ts';
 import { slowLinks } from '../faults/slow-links.ts';
+import { leaderZone, reader } from './regions.ts';
 
 export const DEPLOYMENTS = {
   clients: [users, tls, ldap, sentinel, migrate, externalSharding],
-  actions: [gracefulRestart, upgrade, exportFile],
+  actions: [gracefulRestart, upgrade, exportFile, leaderZone, reader],
   faults: [lostMajority, slowLinks, quiet],
   settings: [OLD_LEVEL_SETTING, TLS_SETTING, LDAP_SETTING, SENTINEL_SETTING, EXTERNAL_SETTING],
 } as const;

@@ -1,6 +1,7 @@
 /** Bugs in the features of deployments. `deployments/features.test.ts` plays these runs without them. */
 import { Connection } from '../../../../src/client/connection.ts';
 import { RdbEnvelope } from '../../../../src/redis-files/rdb-writer.ts';
+import { Freshness } from '../../../../src/replica/reads/freshness.ts';
 import { Replica } from '../../../../src/replica/replica.ts';
 import { Access } from '../../../../src/server/access/access.ts';
 import { DirectoryLogins } from '../../../../src/server/access/directory-logins.ts';
@@ -53,6 +54,13 @@ export const DEPLOYMENT_BUGS: Bugs = {
   'stop-without-transfer': {
     method: [Replica, 'transfer', () => 'planted'],
     caught: [inScenario({ steps: ['graceful-restart'] }), /without a transfer/],
+  },
+  'staleness-unbounded': {
+    method: [Freshness, 'requiredIndex', () => 0],
+    caught: [
+      inScenario({ steps: ['reader', 'partition', 'partition'], groups: [1] }),
+      /beyond its bound/,
+    ],
   },
   'export-renames-key': {
     method: [
