@@ -1,6 +1,6 @@
 import t from 'tap';
 import { Simulation } from '../machine/sim-world.ts';
-import { pipeline } from '../scene.ts';
+import { Pending, pipeline } from '../scene.ts';
 import { addressOf, ShardedCluster, sharded } from './sharded-cluster.ts';
 
 const meet = (s, from, to) => s.call(from, 'CLUSTER', 'MEET', to.address.host, to.address.port);
@@ -190,6 +190,21 @@ t.test('paused moves go on when the pause runs out', async (t) => {
   const { now } = s.simulation;
   t.equal(s.move(0, 1, '0-10'), 'OK');
   t.ok(s.simulation.now - now > 4900);
+});
+
+t.test('a copy that must start over during a pause counts as waiting', async (t) => {
+  const s = sharded(11, [1, 1]);
+  const [source, target] = [s.leader(0), s.leader(1)];
+  s.must(source, 'SET', 'b', 1);
+  s.simulation.network.setExtraDelay(target.machine.name, source.machine.name, 100);
+  new Pending(s.client(source), 'RAFT.SLOTS', 'MOVE', s.id(1), '3300');
+  s.groups[0].until('a piece has arrived', () => s.view(target).state.arrivals.length > 0);
+  s.must(source, 'RAFT.SLOTS', 'PAUSE', 5000);
+  s.must(source, 'FLUSHDB');
+  s.pass(500);
+  t.has(JSON.parse(s.call(source, 'RAFT.SLOTS', 'STATE')).moves, [{ state: 'waiting' }]);
+  s.pass(6000);
+  t.ok(s.view(target).serves(3300));
 });
 
 t.test('free slots are assigned as redis-cli --cluster fix does it', async (t) => {

@@ -209,6 +209,8 @@ export class Moves {
         bytes: 0,
       });
     } else if (move !== undefined && this.#host.now() < this.#pausedUntil) {
+      // A backup waits for moves that are copying, and this one waits for the backup.
+      move.state = 'waiting';
       move.progressAt = this.#pausedUntil;
     } else if (move !== undefined) this.#nextBatch(leader, view.state, move);
   }
