@@ -269,7 +269,7 @@ function stateProblems({ address, state, role, details }: NodeView, absence?: st
     return [
       problem(
         'reader-impaired',
-        `Reader ${address} is down or unreachable. Start it, or remove it`,
+        absence ?? `Reader ${address} is down or unreachable. Start it, or remove it`,
       ),
     ];
   if (absence !== undefined) return [problem('node-down', absence)];

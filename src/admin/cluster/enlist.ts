@@ -113,8 +113,18 @@ function fill(vacancies: readonly Vacancy[], empty: readonly Server[]): Team[] {
     .filter(({ added }) => added.length > 0);
 }
 
+function isReader({ status }: Server): boolean {
+  return status.serving?.isFreshReader !== undefined;
+}
+
+/** A reader that has lost its files takes its own place again. */
+function returningReaders(group: Group, empty: readonly Server[]): Team[] {
+  const added = wipedMembers({ ...group, members: group.readers ?? [] }, empty.filter(isReader));
+  return added.length === 0 || group.leader === null ? [] : [{ group, added, slots: [] }];
+}
+
 function refuseReaders(empty: readonly Server[]): void {
-  const reader = empty.find(({ status }) => status.serving?.isFreshReader !== undefined);
+  const reader = empty.find(isReader);
   if (reader === undefined) return;
   throw new AdminError(
     `${reader.address} has raft.reader, and cannot fill the place of a voter. Leave it out, and send it ` +
@@ -168,9 +178,11 @@ export function planTeams(
 /** The same without new groups. Members that are down are replaced before any group grows. */
 export function planRepairs(
   groups: readonly Group[],
-  empty: readonly Server[],
+  given: readonly Server[],
   wanted: number | undefined,
 ): { readonly teams: Team[]; readonly spares: Server[] } {
+  const readers = groups.flatMap((group) => returningReaders(group, given));
+  const empty = given.filter((one) => !readers.some(({ added }) => added.includes(one)));
   refuseReaders(empty);
   const largest = Math.max(...groups.map(({ members }) => members.length));
   const lacksVote =
@@ -183,7 +195,8 @@ export function planRepairs(
       .map((group) => vacancyOf(group, usable, copies, true));
   const grows = surplusOf(vacancies(0), usable) > 0;
   const teams = fill(vacancies(grows ? (wanted ?? largest + Number(lacksVote)) : 0), usable);
-  return { teams, spares: empty.filter((one) => !teams.some(({ added }) => added.includes(one))) };
+  const spares = empty.filter((one) => !teams.some(({ added }) => added.includes(one)));
+  return { teams: [...teams, ...readers], spares };
 }
 
 export function serverText({ address, zone }: Server): string {
@@ -274,6 +287,7 @@ async function join(
     const peer = await peerAddress(nodes, member);
     await askToJoin(nodes, address, peer);
     await accepted?.(server);
+    if (isReader(server)) continue;
     // No limit: it copies the whole dataset first.
     nodes.tools.progress(`waiting for ${address} to catch up`);
     while (!(await nodes.until(address, () => hasVote(nodes, address)))) await nodes.pause();

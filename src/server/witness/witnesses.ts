@@ -69,6 +69,7 @@ export class Witnesses {
     const { node, settings } = this.#server;
     const hosted = this.hosted.all();
     return [
+      ['raft_is_reader', settings.raftReader ? 'yes' : 'no'],
       ['raft_is_witness', settings.raftWitness ? 'yes' : 'no'],
       ['raft_witness_status', node.member === null ? 'none' : statusOf(node.member)],
       ['raft_hosted_witnesses', hosted.length],

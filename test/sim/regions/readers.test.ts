@@ -80,6 +80,20 @@ t.test('without its setting it neither starts, nor returns empty as a voter', as
   t.match(s.log.join(), /joined as a reader, but.*is a reader, unlike/s);
 });
 
+t.test('repair brings back a reader that has lost its disk', async (t) => {
+  const { s, leader, reader } = withReader();
+  s.must(leader, 'SET', 'k', 'v');
+  loseVolume(reader);
+  reader.restart();
+  s.pass(1000);
+  t.match(await s.admin('status', leader), /it is empty. Name it in cluster repair/);
+  t.match(await s.admin('repair', leader, reader), /exit 0/);
+  s.pass(1000);
+  t.equal(s.readOnly(reader, 'GET', 'k'), 'v');
+  t.match(s.call(reader, 'INFO', 'raft'), /raft_is_reader:yes/);
+  t.same(votes(leader), [true, true, true, false]);
+});
+
 t.test('a cluster below feature level 4 takes no reader', async (t) => {
   const s = new Regions();
   const [leader] = s.group('a', '--raft.max-feature-level', '3');
