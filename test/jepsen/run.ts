@@ -166,12 +166,12 @@ class Run {
     const { operations, leaders } = this.#load;
     const { disturbances } = this.#nemesis;
     const workers = Array.from({ length: options.clients }, (_, i) => i);
+    const readsLocally = workers.some((i) => workload.readsLocally?.(i));
     const mode: Mode = {
       system: hosts === null ? 'unknown' : options.system,
       // READONLY asks for redirects.
-      isProxied:
-        options.isStandalone ||
-        (options.proxy !== 'some' && !workers.some((i) => workload.readsLocally?.(i))),
+      isProxied: options.isStandalone || (options.proxy !== 'some' && !readsLocally),
+      hasBoundedReads: options.hasRegions && readsLocally,
       isStandalone: options.isStandalone,
     };
     const ofNodes = wrong.map((text): Violation => ({ name: 'nodes', text, operations: [] }));

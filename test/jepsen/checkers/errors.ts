@@ -9,6 +9,8 @@ export interface Mode {
   readonly isProxied: boolean;
   /** Clients use the standalone ports, where a command that an outage has kept from running gets TRYAGAIN. */
   readonly isStandalone?: boolean;
+  /** READONLY clients may use readers, which refuse them when an outage outlasts their bound. */
+  readonly hasBoundedReads?: boolean;
 }
 
 /** A server's errors begin with a code in capitals; the client's own, about connections, do not. */
@@ -23,10 +25,14 @@ const OF_REDIS = ['LOADING', 'READONLY', 'MASTERDOWN', 'UNBLOCKED'];
 const OF_ANY_FAULT = [...OF_OUTAGES, ...OF_REDIS, 'MOVED', 'NOCLUSTER', 'MISCONF'];
 
 /** The error codes that a fault can cause. */
-function codesOf(fault: string, { system, isProxied, isStandalone }: Mode): readonly string[] {
+function codesOf(
+  fault: string,
+  { system, isProxied, isStandalone, hasBoundedReads }: Mode,
+): readonly string[] {
   if (system === 'redis') return OF_REDIS;
   const redirects = isProxied ? [] : ['MOVED'];
   const outages = [...OF_OUTAGES, ...redirects, ...(isStandalone ? ['TRYAGAIN'] : [])];
+  if (hasBoundedReads) outages.push('MASTERDOWN');
   switch (fault) {
     case 'snapshots':
     case 'clients':

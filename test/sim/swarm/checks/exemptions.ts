@@ -123,6 +123,20 @@ export const EXEMPTIONS: readonly Exemption[] = [
 
   // What the operator has chosen.
   {
+    name: 'beyond the staleness bound',
+    reason:
+      'A reader had no leader or a slow link lately, or a clock has jumped, so it cannot prove its bound.',
+    errors: /^MASTERDOWN This node may be more than/,
+    applies: ({ run, node, start, end, isMember }) => {
+      const span = { node, start: start - Number(node.settings['raft.max-staleness']), end };
+      return (
+        !isMember ||
+        run.conditions.held(['lag', 'slow-disk', 'wrong-clock'], span.start) ||
+        run.availability.failoverTime([node.group], span) > 0
+      );
+    },
+  },
+  {
     name: 'login against old users',
     reason:
       'A node that catches up disconnects a user who has been changed or deleted meanwhile (docs/users.md).',
