@@ -21,7 +21,10 @@ const newRemovals = (): { running: number; endedAt: number } => ({
 export function isSafeToLose(run: Run, nodes: readonly Node[], except?: Group): boolean {
   const { running, endedAt } = run.state(newRemovals);
   if (run.isDamaged || running > 0 || run.now < endedAt + REMOVAL) return false;
-  if (!nodes.every(({ hasJoined, isWitness }) => hasJoined || isWitness)) return false;
+  const isMember = (node: Node): boolean => node.hasJoined || (node.isWitness && !node.isEmpty);
+  if (!nodes.every(isMember)) return false;
+  // A vote may have gone since the last poll.
+  run.fleet.poll();
   return run.fleet.groups.every((group) => {
     const lost = nodes
       .flatMap(({ members }) => members)

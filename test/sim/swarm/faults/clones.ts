@@ -26,6 +26,7 @@ function chooseOriginals(run: Run, random: Prng): Node[] | undefined {
 function copyOf(run: Run, original: Node): Node {
   const copy = run.addNode({ ...original.settings, ...STAGING });
   copy.isForeign = true;
+  if (run.harmed.has(original)) run.harmed.add(copy);
   copyVolume(original.machine, copy.machine);
   run.say(`${copy.name} gets a copy of the volume of ${original.name}`);
   return copy;
