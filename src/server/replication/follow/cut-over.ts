@@ -113,7 +113,7 @@ export class CutOver {
     else if (waited < CATCH_UP_MS) return;
     else if (hasCuts)
       this.#refuse(
-        'no cut with all its writes has arrived: this cluster lags, or one of its groups is down',
+        'no cut with all its writes has arrived: this cluster lags, or a group of either side is down',
       );
     else if (isSame) this.#refuse(`still behind: ${place}, and the source is at ${goal.offset}`);
     else this.#refuse("the source's present data has not been copied yet");
