@@ -36,6 +36,8 @@ function ofProcess({ raft: { state }, serving }: Report): Unready | null {
 }
 
 function ofLeader({ raft, serving }: Report): Unready | null {
+  // Its local reads matter most while its region is cut off.
+  if (serving.isFreshReader === true) return null;
   if (raft.leaderId === null)
     return unready('no-leader', 'no leader: a majority of the voters is not reachable');
   if (!serving.isLedByWitness) return null;
@@ -62,6 +64,7 @@ function ofDataset({ raft, log, serving }: Report): Unready | null {
   if (!serving.isVoter && !serving.isFreshReader) return behind('not a voter yet');
   if (serving.knowsNoSlots)
     return unready('slots-unassigned', 'no slots: this group is not linked to a cluster');
+  if (serving.isFreshReader) return null;
   if (serving.isSlow) return unready('node-slow', 'slow: it is seconds behind its leader');
   if (serving.keepsUp) return null;
   if (!serving.knowsCommit) return behind(`no entry of term ${raft.term} is committed here`);

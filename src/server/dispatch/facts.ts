@@ -48,9 +48,11 @@ export class NodeFacts implements GateFacts {
   #toldLimit = 0;
   #tellLimitAt = 0;
   readonly showsCluster: boolean;
+  readonly isReader: boolean;
 
   constructor(server: FactsHost) {
     this.showsCluster = server.config.owner !== null && server.settings.clusterEnabled;
+    this.isReader = server.settings.raftReader;
     this.#server = server;
     this.#leaderSeenAt = server.now();
     this.evictor = new Evictor(server, () => this.memory.ceiling.bytes);

@@ -10,6 +10,8 @@ import type { Session } from '../session/session.ts';
 
 const CLUSTER_DISABLED = new ErrorReply('ERR This instance has cluster support disabled');
 
+const READ_MODES: ReadonlySet<string> = new Set(['readonly', 'readwrite']);
+
 const AFFECT_CLIENTS: ReadonlySet<string> = new Set([
   'client|pause',
   'client|unblock',
@@ -34,6 +36,8 @@ export interface GateFacts {
   readonly areAllGroupsFull: boolean;
   /** The standalone port answers CLUSTER, so that cluster clients can begin at the URL of `start()`. */
   readonly showsCluster: boolean;
+  /** Local reads are what a reader is for, so its standalone port accepts READONLY. */
+  readonly isReader: boolean;
   readonly access: {
     /** Why the client's user may not run this; null: it may. */
     refuse(session: Session, command: Command, args: Args): ErrorReply | null;
@@ -109,9 +113,8 @@ function servesSubscribers(command: Command, session: Session): ErrorReply | nul
 }
 
 function clusterEnabled(command: Command, session: Session, facts: GateFacts): ErrorReply | null {
-  return session.isStandalone && command.group === 'cluster' && !facts.showsCluster
-    ? CLUSTER_DISABLED
-    : null;
+  if (!session.isStandalone || command.group !== 'cluster' || facts.showsCluster) return null;
+  return facts.isReader && READ_MODES.has(command.name) ? null : CLUSTER_DISABLED;
 }
 
 /**

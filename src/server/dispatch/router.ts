@@ -11,6 +11,7 @@ import { JOINING, LOADING, NO_CLUSTER, NO_LEADER, NOT_RUN_HERE, TRANSFERRING } f
 import type { Groups } from '../groups/groups.ts';
 import type { CopyGuard } from '../node/copies/copy-guard.ts';
 import type { Node } from '../node/node.ts';
+import { isLockedSince } from '../policy/staleness.ts';
 import { mayTryOnFollower } from '../scripts/on-follower.ts';
 import { dropsDocuments } from '../search/driver.ts';
 import { lacksIndex } from '../search/indexer.ts';
@@ -81,6 +82,8 @@ export class Router {
     const { slots } = replica.keyspace;
     if (slots !== null) {
       const route = routeBySlot(this.#host, replica, slots, session, task);
+      if (route === PROXY && mayReadStale && this.#readsOnReader(session, replica, task))
+        return STALE_READ;
       if (route !== null) return route === PROXY ? this.#bySlot(session) : route;
     } else if (session.isStandalone && needsAllGroups(this.#host, session, task.command))
       return held.forSlotMap(LOADING);
@@ -170,6 +173,20 @@ export class Router {
     if (session.watches?.isEmpty === false || session.proxied?.isIdle === false) return false;
     // Without the other nodes it can never catch up with its own log.
     return reads.isCaughtUp || !facts.clusterIsHealthy;
+  }
+
+  /** READONLY, for a client whose commands are proxied by slot. A script may need keys of other groups. */
+  #readsOnReader(session: Session, replica: Replica, task: Task): boolean {
+    const { raftReader, replicaServeStaleData } = this.#host.settings;
+    if (!raftReader || session.tracking !== null || session.pending > 0) return false;
+    if (replica.leader === NO_NODE && !replicaServeStaleData) return false;
+    const { command, slot } = task;
+    if (command.kind !== 'read' || command.runsOthers === true || slot < 0) return false;
+    return (
+      replica.keyspace.slots?.serves(slot) === true &&
+      !isLockedSince(replica, slot, session.lastWrite) &&
+      this.#readsStale(session, replica, task, true)
+    );
   }
 
   /** Scripts, and reads that need a time entry or tell of the leader itself, go to the leader. */

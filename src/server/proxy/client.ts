@@ -261,8 +261,14 @@ export class ProxyClient implements LinkEvents {
   /** A destination within this node has the command's reply. */
   finish(command: ProxiedCommand, reply: Reply): void {
     this.#settle(command);
-    command.pending.session.finish(command.pending, reply);
+    this.#deliver(command, reply);
     if (command.queue.sent === 0) this.advance(command.queue);
+  }
+
+  #deliver({ pending }: ProxiedCommand, reply: Reply): void {
+    // Only on a reader can a local read follow a command that went by its slot.
+    if (this.#host.settings.raftReader) pending.session.hasSeen(this.leaderApplied);
+    pending.session.finish(pending, reply);
   }
 
   /** The first commands of a queue join a batch. Either {@link finish} or {@link sendSingly} follows. */
@@ -339,6 +345,7 @@ export class ProxyClient implements LinkEvents {
     this.#settle(command);
     if (verdict === 'answer') {
       this.stats.recovered++;
+      if (link.isToOwnGroup) this.leaderApplied = Math.max(this.leaderApplied, link.applied);
       this.#answer(link, command, command.reply);
     } else if (verdict === 'resend') {
       assert(!command.isWrite || command.fate === 'unseen', 'a write in the log is not resent');
@@ -373,7 +380,7 @@ export class ProxyClient implements LinkEvents {
     const hasFailed = reply instanceof EncodedReply && reply.bytes[0] === MINUS;
     if (hasFailed) pending.session.host.countError(decoded(reply));
     if (!(command.isWrite && link.isToOwnGroup)) this.#observation.count(command, hasFailed);
-    pending.session.finish(pending, reply);
+    this.#deliver(command, reply);
   }
 
   /** The command has had no effect. */

@@ -33,6 +33,8 @@ export abstract class Link implements Destination {
   /** The unanswered commands that were sent before this time are blocking ones, which do not time out. */
   #onlyBlockedBefore: number = Number.NEGATIVE_INFINITY;
   abstract readonly isToOwnGroup: boolean;
+  /** What the group had applied when it was last heard. Only links that carry slots know it. */
+  applied = 0;
   protected abstract isOpenFor(queue: ClientQueue): boolean;
   abstract send(command: ProxiedCommand): void;
   /** Sends a frame about a client, if that is possible. With `mayWait`, it leaves with the next flush. */

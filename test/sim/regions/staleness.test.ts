@@ -1,6 +1,6 @@
 /** `raft.max-staleness`. */
 import t from 'tap';
-import { Pending } from '../scene.ts';
+import { Pending, plain } from '../scene.ts';
 import { suspend } from '../suspension.ts';
 import { READER, Regions } from './regions.ts';
 
@@ -35,6 +35,46 @@ t.test('a deposed leader cannot keep it fresh, even without quorum reads', async
   t.equal(s.nodes.filter(({ leads }) => leads).length, 2);
   t.equal(read(), 'MASTERDOWN');
 });
+
+t.test(
+  'cut off within its bound, it is ready, and expires no key that may be renewed',
+  async (t) => {
+    const { s, leader, reader, read } = bounded();
+    s.must(reader, 'CONFIG', 'SET', 'raft.max-staleness', 60_000);
+    s.must(leader, 'PEXPIRE', 'k', 3000);
+    s.pass(200);
+    s.cutOff(reader);
+    s.must(leader, 'PEXPIRE', 'k', 60_000);
+    s.pass(6000);
+    t.equal(read(), 'old');
+    t.equal(reader.server.status.readiness.problem, null);
+  },
+);
+
+for (const groups of [1, 2]) {
+  t.test(`a reader's standalone port takes READONLY, with ${groups} groups`, async (t) => {
+    const s = new Regions(['--raft.standalone-port', '7379']);
+    const nodes = Array.from({ length: groups }, () => s.add('a'));
+    await s.admin('create', ...nodes, '--copies', '1');
+    const reader = s.join(s.add('d', ...BOUNDED), nodes[0]);
+    s.simulation.network.setExtraDelay(nodes[0].machine.name, reader.machine.name, 20);
+    const standalone = ({ address }) => ({ address: { ...address, port: 7379 } });
+    t.match(s.call(standalone(nodes[0]), 'READONLY'), /cluster support disabled/);
+    const client = s.client(standalone(reader));
+    const ask = (line: string) => plain(s.groups[0].ask(client, line.split(' ')));
+    t.equal(ask('READONLY'), 'OK');
+    for (const write of ['SET b 1', 'MSET a 2 b 2', 'SET b 4', 'MSET b 3 a 3']) {
+      ask(write);
+      t.equal(ask('GET b'), write.at(-1), `it sees its own ${write}`);
+    }
+    t.same([ask('GET a'), ask('MGET a b'), ask('DBSIZE')], ['3', ['3', '3'], 2]);
+    s.pass(BOUND);
+    s.cutOff(reader);
+    t.same(ask('MGET b {b}c'), ['3', null]);
+    s.pass(BOUND);
+    t.throws(() => ask('GET b'), /MASTERDOWN/);
+  });
+}
 
 t.test('the time on a slow link counts', async (t) => {
   const { s, leader, reader, read } = bounded();

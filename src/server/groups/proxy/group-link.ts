@@ -79,8 +79,6 @@ export class GroupLink extends Link {
   /** A random number, which stands for this node in the entries of that group. */
   readonly origin: number;
   readonly #incarnation: number;
-  /** What the group had applied when it was last heard. */
-  applied = 0;
   isReady = false;
   /** The leader remembers keys for clients of this node, as long as the connection lasts. */
   hasTracked = false;

@@ -57,13 +57,14 @@ export const leaderZone: Feature = {
   },
 };
 
-/** A READONLY read must see each increment that was acknowledged more than `bound` ms before it. */
+/** A READONLY read must see its client's increments, and all that were acknowledged `bound` ms before. */
 async function readWithin(run: Run, random: Prng, node: Node, tag: string, bound: number) {
   const acknowledged: { key: string; value: number; end: number }[] = [];
   const currentKey = () => `${run.keys.prefix(tag)}bounded-${node.name}`;
   const writer = new Connection(run, random);
   const reader = new Connection(run, random, {
     node,
+    isStandalone: random.chance(0.5),
     greeting: () => [['READONLY']],
     expects: 'all',
   });
@@ -74,10 +75,13 @@ async function readWithin(run: Run, random: Prng, node: Node, tag: string, bound
   };
   const read = async () => {
     const key = currentKey();
-    const { value, start, error } = await reader.call('GET', key);
+    const own = random.chance(0.1) ? await reader.call('INCR', key) : undefined;
+    const { value, start, error, place } = await reader.call('GET', key);
     if (error.startsWith('MASTERDOWN')) run.count('reads beyond the bound');
     if (error !== '' || node.isForeign || !run.keys.isCurrent(key)) return;
     run.count('bounded reads');
+    if (own?.error === '' && own.place.connection === place.connection && Number(value) < own.value)
+      run.fail('history', `${node.name} has ${value} in ${key} after its client's ${own.value}`);
     const due = acknowledged.findLast((one) => one.key === key && one.end < start - bound);
     if (due === undefined || Number(value) >= due.value) return;
     const age = Math.round(start - due.end);
