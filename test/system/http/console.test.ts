@@ -78,7 +78,7 @@ t.test('the console', NEEDS_BROWSER, async (t) => {
     client.close();
     await open(page, 'Settings');
     await page.getByLabel('Search').fill('pass');
-    await page.getByText('raft.addr').waitFor({ state: 'detached' });
+    await page.getByText('raft.addr', { exact: true }).waitFor({ state: 'detached' });
     await see(page, 'settings', '(redacted)');
     await open(page, 'Charts');
     await see(page, 'charts', /^[\d.]+ ms$/);
