@@ -54,7 +54,7 @@ groups:
           summary: "Group {{ $labels.group }} has the problem {{ $labels.code }}. balsa-admin cluster status names the remedy."
       # Longer than a rolling restart takes.
       - alert: BalsaMisconfigured
-        expr: max by (job, code) (balsa_problem{job=~".+",code=~"settings-differ|failure-domain|unsafe-founding|one-data-member|leader-away|rule-away"}) == 1
+        expr: max by (job, code) (balsa_problem{job=~".+",code=~"settings-differ|failure-domain|unsafe-founding|one-data-member|leader-away|rule-away|reader-impaired"}) == 1
         for: 30m
         labels: { severity: warning }
         annotations:
@@ -196,6 +196,23 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has lost the Redis that it follows."
+      - alert: BalsaCopyBehind
+        expr: |
+          max by (job) (balsa_source_cut_age_seconds{job=~".+"}) > 30
+          or max by (job) (balsa_replica_cut_age_seconds{job=~".+"}) > 30
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "A disaster would cost {{ $labels.job }} the last {{ $value | humanizeDuration }} of writes. Run balsa-admin cluster status at both sites."
+      # A copy that was removed on purpose is forgotten after a day.
+      - alert: BalsaCopyGone
+        expr: |
+          max by (job) (max_over_time(balsa_replica_cut_age_seconds{job=~".+"}[1d]))
+          unless max by (job) (balsa_replica_cut_age_seconds{job=~".+"})
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "No standby or archive follows {{ $labels.job }} any more. Start it, and read its log."
       - alert: BalsaSourceHalted
         expr: balsa_source_state{job=~".+",state="halted"} == 1
         for: 15s

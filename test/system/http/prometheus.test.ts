@@ -70,9 +70,12 @@ t.test('the alert rules pass their tests', { skip: skipWithout('promtool') }, as
   // This computes for ten seconds, so it gets no time limit but the runner's.
   const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', tests]);
   t.match({ status, out: `${stdout}${stderr}` }, { status: 0, out: /SUCCESS/ });
-  for (const [, name] of read('prometheus/alerts.yml').matchAll(/alert: (\w+)/g)) {
-    t.ok(read('prometheus/alerts.test.yml').includes(`alertname: ${name},`), `${name} has a test`);
-  }
+});
+
+t.test('each alert has a test, and each test an alert', async (t) => {
+  const names = (file: string) =>
+    [...new Set(read(`prometheus/${file}`).match(/(?<=alert(name)?: )\w+/g))].sort();
+  t.same(names('alerts.yml'), names('alerts.test.yml'));
 });
 
 t.test('one replacement limits all rules to a job', async (t) => {
@@ -110,7 +113,9 @@ t.test('Prometheus scrapes three nodes', { skip }, async (t) => {
   const used = read('prometheus/alerts.yml').match(/\b(balsa|redis)_\w+/g) ?? [];
   const unknown = used.filter((name) => !new RegExp(`^${name}[ {]`, 'm').test(metrics));
   t.same(
-    unknown.filter((name) => !/^redis_(master|connected_slave)_|^balsa_group_removed/.test(name)),
+    unknown.filter(
+      (name) => !/^redis_(master|connected_slave)_|^balsa_group_removed|_cut_age_/.test(name),
+    ),
     [],
     'all that the rules use exists, but for replication and sharding',
   );
