@@ -15,6 +15,8 @@ export interface Coverage {
   readonly groups: readonly string[];
   /** Rises when the source gives up the keys of a lost group. */
   readonly seized?: number | undefined;
+  /** The Raft cluster that runs each group, sorted. A restore or a recovery replaces it. */
+  readonly clusters?: readonly (readonly [group: string, cluster: string])[] | undefined;
   /** If the source is a standby: the groups of its own source. */
   readonly follows?: readonly string[] | undefined;
   /** Where the source has been reached, as it sees that itself. */

@@ -51,7 +51,7 @@ export const FEED_CURSOR: Schema = object({
 
 export const FEED_COVERAGE: Schema = object(
   { scope: { enum: ['cluster', 'group'] }, slots: RANGES, groups: list(STRING) },
-  { address: STRING, seized: COUNT, follows: list(STRING) },
+  { address: STRING, seized: COUNT, clusters: list(tuple(STRING, STRING)), follows: list(STRING) },
 );
 
 export const FEED_FACTS: Schema = object({
@@ -63,7 +63,7 @@ export const FEED_FACTS: Schema = object({
 });
 
 export const FEED_EXPORT: Schema = object({
-  id: STRING,
+  ...fields(STRING, 'id cluster'),
   ...fields(COUNT, 'offset markedAt version'),
   time: NUMBER,
   slots: RANGES,

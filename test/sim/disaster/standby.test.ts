@@ -221,6 +221,25 @@ t.test('a standby keeps the keys of a group that its source gives up', async (t)
   t.same(...sites.compared());
 });
 
+t.test('a standby that has seen its source grow takes a new copy with other keys', async (t) => {
+  const options = ['--repl-backlog-size', '16384', '--repl-timeout', '3'];
+  const sites = new Sites(SEED, [1, 1], [1], options);
+  const { source, standby } = sites;
+  sites.write(...KEYS);
+  sites.follow();
+  t.same(...sites.compared());
+  sites.addGroup(1);
+  t.equal(source.move(0, 2, '0-3999'), 'OK');
+  source.pass(3000);
+  standby.nodes[0].crash('kill');
+  source.pass(20_000);
+  sites.write(['FLUSHALL'], ...KEYS.map(([, key]) => ['SET', `new:${key}`, 'x'.repeat(3000)]));
+  source.pass(2000);
+  standby.nodes[0].restart();
+  t.same(...sites.compared());
+  t.equal(sites.info().source_sync_full, '1');
+});
+
 const OLD = ['--raft.max-feature-level', '3'];
 for (const [name, ...options] of [
   ['source', OLD, []],

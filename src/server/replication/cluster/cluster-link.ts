@@ -9,7 +9,7 @@ import { randomDigits } from '../../../world/random-digits.ts';
 import { holdersOf } from '../../groups/cross-group/plan.ts';
 import { ReplicaConnection } from '../feed/replica-connection.ts';
 import { ClusterFeed } from './cluster-feed.ts';
-import { otherNodes } from './coverage.ts';
+import { coverageFor, otherNodes, restoredGroup } from './coverage.ts';
 import { type Cursor, cursorText, parseCursor } from './cursor.ts';
 import { FirstCopy } from './first-copy.ts';
 import { isGap, Leaders, reasonOf } from './leaders.ts';
@@ -187,13 +187,16 @@ export class ClusterLink extends ReplicaConnection<Cursor> {
   }
 
   #copyAll(): void {
-    const { host, wishes } = this.setup;
+    const { host, wishes, replica } = this.setup;
     this.phase = 'saving';
     this.#copy = new FirstCopy({
       host,
       consumer: this.#newConsumer(),
       groups: this.#groups,
       form: wishes.isPortable ? 'redis' : 'whole',
+      isAsOffered: (group, cluster) =>
+        coverageFor(replica, 'cluster').seized === wishes.coverage?.seized &&
+        restoredGroup(wishes.coverage?.clusters, [[group, cluster]]) === undefined,
       ready: (head, cursor) => this.#copied(head, cursor),
       failed: (error) => {
         if (this.phase === 'saving') this.refuse(notNow(reasonOf(error)));
@@ -212,7 +215,7 @@ export class ClusterLink extends ReplicaConnection<Cursor> {
   }
 }
 
-/** It changes only with the groups' feeds, because a consumer takes a new id for a sign of lost data. */
+/** What `INFO` shows as the replication id. Consumers tell histories apart by the cursor. */
 function streamId({ places }: Cursor): string {
   return sha1(
     places

@@ -4,7 +4,7 @@ import type { Replica } from '../../../replica/replica.ts';
 import { seizedSlots } from '../../../slots/directory.ts';
 import { SLOTS } from '../../../slots/key-slot.ts';
 import { ALL_SLOTS, countSlots, normalized } from '../../../slots/ranges.ts';
-import { served } from '../../../slots/state.ts';
+import { type SlotState, served } from '../../../slots/state.ts';
 
 /** Of the groups that identify a cluster. */
 const MAX_IDS = 64;
@@ -19,14 +19,31 @@ export function coverageFor({ keyspace, clusterId }: Replica, wanted: WantedScop
     known.filter((one) => one.status === status).map(({ id }) => id);
   const all = new Set([slots?.state.self ?? clusterId, ...ids('active'), ...ids('forgotten')]);
   const groups = [...all].slice(0, MAX_IDS);
-  if (slots === null)
-    return { scope: wanted === 'group' ? 'group' : 'cluster', slots: ALL_SLOTS, groups, seized };
+  const clusters = clustersOf(slots?.state, clusterId);
+  const whole: Coverage = { scope: 'cluster', slots: ALL_SLOTS, groups, seized, clusters };
+  if (slots === null) return wanted === 'group' ? { ...whole, scope: 'group' } : whole;
   const { ranges, self, external } = slots.state;
   // Such a group may be one of several that were never linked.
   const isUnlinked = countSlots(ranges) < SLOTS && ranges.every(({ group }) => group === self);
   if (wanted === 'cluster' && level >= FOURTH_LEVEL && external === undefined && !isUnlinked)
-    return { scope: 'cluster', slots: ALL_SLOTS, groups, seized };
+    return whole;
   return { scope: 'group', slots: normalized(served(slots.state)), groups };
+}
+
+function clustersOf(map: SlotState | undefined, own: string): Coverage['clusters'] {
+  const clusters = new Map<string, string>();
+  for (const { id, status, cluster } of map?.groups ?? [])
+    if (status === 'active' && cluster !== undefined) clusters.set(id, cluster);
+  return [...clusters.set(map?.self ?? own, own)].sort();
+}
+
+/** The first group that another Raft cluster runs than before, so that it may lack writes which it had. */
+export function restoredGroup(
+  before: Coverage['clusters'],
+  after: Coverage['clusters'] = [],
+): string | undefined {
+  const known = new Map(before);
+  return after.find(([group, cluster]) => (known.get(group) ?? cluster) !== cluster)?.[0];
 }
 
 /** The addresses of the other groups' nodes. */

@@ -30,6 +30,14 @@ export function cursorText(cursor: Cursor): string {
   return Buffer.from(JSON.stringify(cursor), 'latin1').toString('base64url');
 }
 
+/** The ids of the feeds that a position is in: one for each group, or that of the only server. */
+export function feedIds(position: {
+  readonly id: string;
+  readonly cursor?: string | undefined;
+}): string[] {
+  return parseCursor(position.cursor ?? '')?.places.map(({ id }) => id) ?? [position.id];
+}
+
 /** Null: it is malformed. */
 export function parseCursor(text: string): Cursor | null {
   const cursor = readPeerJson<Cursor>('feedCursor', Buffer.from(text, 'base64url').latin1Slice());

@@ -50,6 +50,8 @@ export interface FeedFacts {
 
 /** A group's part of the first copy. */
 export interface GroupExport extends Pick<FeedFacts, 'id' | 'markedAt' | 'time'> {
+  /** The Raft cluster that runs the group. */
+  readonly cluster: string;
   readonly offset: number;
   readonly version: number;
   readonly slots: readonly SlotRange[];
@@ -171,11 +173,12 @@ export class FeedRequests {
       else if (facts.feed === undefined) done(REPLACED);
       else if (!facts.isComplete) done(DEPOSED);
       else {
-        const { id, offset, markedAt = 0 } = facts.feed;
+        const { id, cluster, offset, markedAt = 0 } = facts.feed;
         const { time, version, libraries, indexes = [] } = facts;
         const slots = normalized(facts.slots);
         const part: GroupExport = {
           id,
+          cluster,
           offset,
           markedAt,
           time,

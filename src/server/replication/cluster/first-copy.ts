@@ -25,6 +25,7 @@ const RESTLESS = new ErrorReply('ERR a slot move or a transaction across groups 
 const MISFIT = new ErrorReply(
   'ERR a slot move or a transaction across groups ran during the snapshots',
 );
+const CHANGED = new ErrorReply('ERR a group has been restored or given up since the handshake');
 const UNCOVERED = new ErrorReply(
   'ERR the groups do not serve each slot once: see balsa-admin cluster status',
 );
@@ -34,6 +35,8 @@ interface CopySetup {
   readonly consumer: string;
   readonly groups: readonly string[];
   readonly form: ExportForm;
+  /** Whether the groups are as the consumer was told. It must hear of lost data before it drops its copy. */
+  readonly isAsOffered: (group: string, cluster: string) => boolean;
   /** The snapshots fit, and the feed continues them from the cursor. */
   readonly ready: (head: RdbHead, cursor: Cursor) => void;
   /** It may follow `ready`. */
@@ -168,6 +171,7 @@ export class FirstCopy implements ExportedKeys {
     else if (part instanceof Malformed)
       this.#fail(new ErrorReply(`ERR ${part.describe('an export')}`));
     else if (part.id !== before?.id || part.markedAt !== before.markedAt) this.#fail(MISFIT);
+    else if (!this.#setup.isAsOffered(group, part.cluster)) this.#fail(CHANGED);
     else {
       this.#parts.set(group, { ...part, time: before.sourceTime ?? part.time + before.shift });
       if (this.#parts.size === this.#setup.groups.length) this.#complete();

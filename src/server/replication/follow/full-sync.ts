@@ -8,6 +8,7 @@ import { InputFile } from '../../../redis-files/input.ts';
 import type { Routing } from '../../../redis-files/pieces.ts';
 import { FileProblem } from '../../../redis-files/problem.ts';
 import type { Shared } from '../../node/shared.ts';
+import { feedIds } from '../cluster/cursor.ts';
 import { whyTooLarge } from '../files/capacity.ts';
 import { Overlap } from './overlap.ts';
 
@@ -49,7 +50,9 @@ export function* fullSync(
   const file = new InputFile(world.files, path);
   try {
     let warnings = 0;
-    const overlap = before !== null && before.id !== id ? new Overlap(keyspace) : null;
+    const ids = feedIds({ id, cursor });
+    const isOtherHistory = before !== null && !feedIds(before).some((one) => ids.includes(one));
+    const overlap = isOtherHistory ? new Overlap(keyspace) : null;
     const source = new Import([file], {
       routing,
       databases: keyspace.count,
@@ -79,7 +82,7 @@ export function* fullSync(
       const how =
         keys === 0 ? 'empty' : `with ${keys} keys and without most of the ${keyspace.size} here`;
       const why =
-        `it has come back ${how}, as after a restart without its files, and this copy is kept. ` +
+        `it has come back ${how}, as after an import or a restart without its files, and this copy is kept. ` +
         'REPLICAOF NO ONE FORCE takes writes; REPLICAOF with its address copies it all the same';
       yield { step: { kind: 'halt', why, forgets: true } };
       return;

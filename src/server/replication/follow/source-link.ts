@@ -24,14 +24,14 @@ import { encodeCommand } from '../../../resp/command-encoder.ts';
 import type { Address, Socket } from '../../../world/world.ts';
 import { MEMORY_FULL } from '../../errors.ts';
 import { monitoredWords } from '../../observe/monitors.ts';
-import { parseCursor } from '../cluster/cursor.ts';
+import { feedIds } from '../cluster/cursor.ts';
 import type { SourceKind } from '../failover/rules.ts';
 import { fitsBesideData } from '../files/capacity.ts';
 import { AllLogs } from './all-groups/all-logs.ts';
 import { Backlog, SpoolFile, spoolPaths } from './backlog.ts';
 import type { FollowHost } from './follow-host.ts';
 import { fullSync, type Proposed, type Received } from './full-sync.ts';
-import { isOneOfSeveral, lostSlots, refuseCycle, wantedScope } from './scope.ts';
+import { isOneOfSeveral, lostData, refuseCycle, wantedScope } from './scope.ts';
 import { silenceLimit, standIns } from './stand-ins.ts';
 import { OwnLog, type StepSink } from './step-sink.ts';
 import { StreamCutter } from './stream-cutter.ts';
@@ -196,7 +196,7 @@ export class SourceLink implements SourceEvents {
       offer,
     );
     refuseCycle(this.#replica, offer);
-    const why = lostSlots(this.#state.coverage, offer);
+    const why = lostData(this.#replica.keyspace, this.#state.coverage, offer);
     if (why !== null) {
       this.#halt(why);
       throw new SourceError(why);
@@ -206,6 +206,7 @@ export class SourceLink implements SourceEvents {
       slots: offer.slots,
       groups: offer.groups.toSorted(),
       seized: offer.seized,
+      clusters: offer.clusters,
     };
     // Members of release 0.3 would not store it.
     const coverage = this.#replica.keyspace.level >= FOURTH_LEVEL ? this.coverage : undefined;
@@ -224,8 +225,7 @@ export class SourceLink implements SourceEvents {
 
   fileBegins(id: string, offset: number, cursor?: string): void {
     this.#validFrom = Number.POSITIVE_INFINITY;
-    const ids = parseCursor(cursor ?? '')?.places.map((place) => place.id) ?? [id];
-    if (ids.includes(this.#replica.keyspace.feed?.id ?? '')) {
+    if (feedIds({ id, cursor }).includes(this.#replica.keyspace.feed?.id ?? '')) {
       // Redis passes its master's id on, but a balsa cluster has its own.
       this.isLoop = this.sourceKind !== 'redis';
       throw new SourceError('it is this cluster, or one of its replicas');

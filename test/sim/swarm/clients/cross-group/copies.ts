@@ -48,7 +48,7 @@ async function compare(
 
 function mayHalt({ scenario }: Run, why: string): boolean {
   if (/too large to copy/.test(why)) return scenario.limits?.lentBytes !== undefined;
-  return /^it has (come back|given up the keys)/.test(why);
+  return /^it has (come back|given up the keys|restored or recovered)/.test(why);
 }
 
 class Standby {
