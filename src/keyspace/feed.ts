@@ -20,6 +20,8 @@ export interface FeedState {
   pingedAt: number;
   keptAt: number;
   // The rest is for consumers of the whole cluster, from level 4 on.
+  /** The log time of the last sign of a replica of only this group; 0: there was none. */
+  replicasAt?: number;
   /** The index of the last entry with a mark that other groups' feeds depend on. */
   markedAt?: number;
   /** The offsets at which the group has last stopped and begun being sharded. */
@@ -33,6 +35,14 @@ export interface FeedState {
   relayedAt?: number;
   /** All members keep their backlog from this offset on. */
   neededFrom?: number | null;
+}
+
+/** In ms: how long a replica of one group may be away and still count. */
+export const REPLICA_MEMORY: number = 3_600_000;
+
+/** Whether anybody follows this group alone, and so expects only the keys of its slots. */
+export function hasGroupReplicas(feed: FeedState | null, clock: number): boolean {
+  return feed !== null && clock - (feed.replicasAt ?? clock) < REPLICA_MEMORY;
 }
 
 export interface SavedWithFeed extends SavedKeyspace {

@@ -1,4 +1,5 @@
 import { unreachable } from '../../base/assert.ts';
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { FeedState } from '../../keyspace/feed.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
@@ -8,10 +9,15 @@ import { Recorder } from './recorder.ts';
 
 export type FeedIdentity = Pick<FeedState, 'id' | 'format' | 'cluster' | 'isVolatile'>;
 
+interface Sign {
+  /** The node has only consumers of the whole cluster. It counts from level 4 on. */
+  readonly isForCluster?: true;
+}
+
 /** What a node appends for its replicas. Stored in logs as JSON. */
 export type FeedOperation =
   /** Starts this feed, unless one is running that serves as well. */
-  | { readonly kind: 'open'; readonly feed: FeedIdentity }
+  | ({ readonly kind: 'open'; readonly feed: FeedIdentity } & Sign)
   /** Starts it where the stream of the followed server stands, if that is this place. */
   | {
       readonly kind: 'inherit';
@@ -20,9 +26,9 @@ export type FeedOperation =
       readonly offset: number;
     }
   /** From level 3 on: says SELECT 0, because an inherited stream may have selected any database. */
-  | { readonly kind: 'select' }
+  | ({ readonly kind: 'select' } & Sign)
   /** The node has replicas. They get a PING, or are asked for their offsets. */
-  | { readonly kind: 'ping' | 'acks' }
+  | ({ readonly kind: 'ping' | 'acks' } & Sign)
   /** From level 4 on: the lowest offset that a consumer of the whole cluster needs; null: there is none. */
   | { readonly kind: 'retain'; readonly id: string; readonly from: number | null }
   /** Ends the feed, unless a replica was heard of meanwhile. */
@@ -60,11 +66,11 @@ export const feedEntry: DataCommand = dataCommand<FeedOperation>({
 });
 
 function run(keyspace: Keyspace, operation: FeedOperation): void {
-  const { feed, recorder, clock } = keyspace;
+  const { feed, recorder } = keyspace;
   switch (operation.kind) {
     case 'open':
-      if (feed !== null && serves(feed, operation.feed)) feed.keptAt = clock;
-      else start(keyspace, operation.feed, 0);
+      if (feed === null || !serves(feed, operation.feed)) start(keyspace, operation.feed, 0);
+      keep(keyspace, operation);
       return;
     case 'inherit': {
       const position = followState(keyspace)?.position;
@@ -75,7 +81,7 @@ function run(keyspace: Keyspace, operation: FeedOperation): void {
     case 'select':
     case 'ping':
     case 'acks':
-      if (feed !== null) feed.keptAt = clock;
+      keep(keyspace, operation);
       if (recorder instanceof Recorder) recorder.wants = operation.kind;
       return;
     case 'retain':
@@ -89,7 +95,14 @@ function run(keyspace: Keyspace, operation: FeedOperation): void {
   }
 }
 
+function keep({ feed, clock, level }: Keyspace, { isForCluster }: Sign): void {
+  if (feed === null) return;
+  feed.keptAt = clock;
+  if (level >= FOURTH_LEVEL) feed.replicasAt = isForCluster ? (feed.replicasAt ?? clock) : clock;
+}
+
 function start(keyspace: Keyspace, identity: FeedIdentity, offset: number): void {
   const keptAt = keyspace.clock;
   keyspace.feed = { ...identity, offset, crc: 0, fieldsAt: 0, pingedAt: 0, keptAt };
+  if (keyspace.level >= FOURTH_LEVEL) keyspace.feed.replicasAt = 0;
 }

@@ -2,7 +2,9 @@
  * The reads before a change of the automatic placement rules, which takes keys along: see
  * `slots/SPEC.md`.
  */
+
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { hasGroupReplicas } from '../../keyspace/feed.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { automaticRules, type Placement, type PrefixRule } from '../../slots/placement.ts';
@@ -97,6 +99,6 @@ export const surveyRules: DataCommand = dataCommand<undefined>({
     const keys = keyspace.databases().reduce((sum, { size }) => sum + size, 0);
     const rules = automaticRules(keyspace.slots?.state.placement);
     const unused = rules.filter((rule) => isUnused(keyspace, rule)).map(({ prefix }) => prefix);
-    return [keys, Number(keyspace.feed !== null), ...unused];
+    return [keys, Number(hasGroupReplicas(keyspace.feed, keyspace.clock)), ...unused];
   },
 });

@@ -5,6 +5,7 @@ import {
   feedArgs,
   serves,
 } from '../../../commands/feed/feed-entry.ts';
+import { hasGroupReplicas, REPLICA_MEMORY } from '../../../keyspace/feed.ts';
 import type { RunningFeed } from '../../../replica/feed/feed.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
@@ -35,6 +36,8 @@ export class FeedEntries {
   retains: number | null | undefined;
   #retainedAt: number = Number.NEGATIVE_INFINITY;
   readonly #host: FeedHost;
+  readonly #hasGroupReplicas: () => boolean;
+  #appendedAt: number = Number.NEGATIVE_INFINITY;
   /** Those who wait for the entry that is under way; null: none is. */
   #sent: Opened[] | null = null;
   #waiting: Opened[] = [];
@@ -43,8 +46,10 @@ export class FeedEntries {
   /** The last sign that some node has a replica, and when this node saw it. */
   #kept = { keptAt: 0, at: 0 };
 
-  constructor(host: FeedHost) {
+  /** `hasGroupReplicas`: whether a replica of only this group is connected to this node. */
+  constructor(host: FeedHost, hasGroupReplicas: () => boolean) {
     this.#host = host;
+    this.#hasGroupReplicas = hasGroupReplicas;
   }
 
   /** The feed, if this node may serve it. */
@@ -80,7 +85,11 @@ export class FeedEntries {
     this.#sent = this.#waiting;
     this.#waiting = [];
     if (operation.kind === 'acks') this.#wantsAcks = false;
-    this.#host.own.run(feedArgs(operation), (reply) => this.#answered(reply, operation));
+    this.#appendedAt = now;
+    const sign = this.#hasGroupReplicas() ? {} : ({ isForCluster: true } as const);
+    this.#host.own.run(feedArgs({ ...operation, ...sign }), (reply) =>
+      this.#answered(reply, operation),
+    );
   }
 
   #due(replica: Replica, hasReplicas: boolean, now: number): FeedOperation | null {
@@ -96,7 +105,12 @@ export class FeedEntries {
     if (hasReplicas && this.#wantsAcks) return { kind: 'acks' };
     const isTimeDue =
       this.needsTimes && Math.min(quiet, replica.clock.ageOf(feed.pingedAt)) >= REPORT_MS;
-    if (hasReplicas && (quiet >= period || isTimeDue)) return { kind: 'ping' };
+    // The pings of a node with only a standby say nothing of this node's replicas.
+    const isOverlooked =
+      now - this.#appendedAt >= REPORT_MS &&
+      !hasGroupReplicas(feed, replica.keyspace.clock + REPLICA_MEMORY / 2) &&
+      this.#hasGroupReplicas();
+    if (hasReplicas && (quiet >= period || isTimeDue || isOverlooked)) return { kind: 'ping' };
     const from = this.retains;
     if (
       from !== undefined &&

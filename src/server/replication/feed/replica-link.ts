@@ -36,10 +36,14 @@ export class ReplicaLink extends ReplicaConnection<{ readonly time: number }> {
     return this.outflow?.offset ?? 0;
   }
 
+  /** It would go on following only this group if the cluster had others. */
+  get isOfOneGroup(): boolean {
+    return this.setup.wishes.coverage?.scope !== 'cluster';
+  }
+
   /** It is a standby of the whole cluster, which tells the age of its data by the times in the stream. */
   get needsTimes(): boolean {
-    const { coverage, port } = this.setup.wishes;
-    return coverage?.scope === 'cluster' && port > 0;
+    return !this.isOfOneGroup && this.setup.wishes.port > 0;
   }
 
   /** What this node has may be old, so only a continuation is decided without asking the leader. */

@@ -65,7 +65,7 @@ export class Replicas implements LocalReplicas {
   constructor(host: FeedHost, files: Files) {
     this.#host = host;
     this.#files = files;
-    this.#entries = new FeedEntries(host);
+    this.#entries = new FeedEntries(host, () => this.#ownLinks.some((link) => link.isOfOneGroup));
     const requests = new FeedRequests(host, this.#entries, this.#retention, files);
     host.groups.requests.add('FEED', 'stranger', -2, (args, done, session) =>
       requests.receive(args, done, session),
@@ -169,7 +169,9 @@ export class Replicas implements LocalReplicas {
       this.feed === null &&
       leader.space.refusal === null
     )
-      leader.appender.own(feedArgs({ kind: 'open', feed: this.#entries.newIdentity(leader) }));
+      leader.appender.own(
+        feedArgs({ kind: 'open', feed: this.#entries.newIdentity(leader), isForCluster: true }),
+      );
   }
 
   members(isSecure: boolean, ofAllGroups = false): readonly string[] {
