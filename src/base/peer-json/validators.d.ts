@@ -35,6 +35,7 @@ export type SchemaName =
   | 'feedCursor'
   | 'feedCoverage'
   | 'feedFacts'
+  | 'feedProgress'
   | 'feedExport'
   | 'followCheck'
   | 'archiveOrigin'

@@ -8,6 +8,7 @@ import type { World } from '../../world/world.ts';
 import type { ServerEvents } from '../node/events.ts';
 import type { Node } from '../node/node.ts';
 import type { Shared } from '../node/shared.ts';
+import { ConsumerCount } from '../replication/cluster/acknowledgements.ts';
 import type { Replicas } from '../replication/feed/replicas.ts';
 import { decoded } from '../session/decoded.ts';
 import type { Session } from '../session/session.ts';
@@ -29,7 +30,7 @@ interface CopiesHost extends Pick<Shared, 'own'> {
   readonly config: Config;
   readonly events: ServerEvents;
   readonly node: Node;
-  readonly replication: { readonly replicas: Pick<Replicas, 'countWith'> };
+  readonly replication: { readonly replicas: Pick<Replicas, 'countWith' | 'acknowledgements'> };
 }
 
 /** A client that waits; there is at most one wait for each connection. */
@@ -39,6 +40,8 @@ interface Wait {
   /** By the monotonic clock; Infinity: no time limit. */
   readonly deadline: number;
   readonly done: (copies: Copies | ErrorReply) => void;
+  /** The standbys and archives of a sharded cluster. They are asked for only if the nodes do not suffice. */
+  consumers?: ConsumerCount;
 }
 
 /**
@@ -74,6 +77,11 @@ export class CopyWaits {
     };
   }
 
+  #found({ session, consumers }: Wait): Copies {
+    const copies = this.known(session);
+    return { ...copies, replicas: copies.replicas + (consumers?.count ?? 0) };
+  }
+
   wait(session: Session, wanted: CopiesWanted, done: Wait['done']): void {
     const { timeout } = wanted;
     const deadline = timeout === 0 ? Number.POSITIVE_INFINITY : this.#now + timeout;
@@ -89,7 +97,7 @@ export class CopyWaits {
     const wait = this.#waits.find((each) => each.session === session);
     if (wait === undefined) return false;
     this.#waits = this.#waits.filter((each) => each !== wait);
-    wait.done(how === 'error' ? UNBLOCKED : this.known(session));
+    wait.done(how === 'error' ? UNBLOCKED : this.#found(wait));
     return true;
   }
 
@@ -138,14 +146,16 @@ export class CopyWaits {
     this.#waits = [];
     for (const wait of waits) {
       const { session, wanted, deadline, done } = wait;
-      const copies = this.known(session);
+      const copies = this.#found(wait);
       const others = copies.others + (wanted.countsReplicas ? copies.replicas : 0);
       const enough = copies.leader >= wanted.leader && others >= wanted.others;
       // Until its earlier commands are answered, it is open what the client has written.
       const isReady = session.pending <= 1;
       // Unasked, replicas acknowledge once a second.
-      if (isReady && isNew && !enough && wanted.countsReplicas)
+      if (isReady && isNew && !enough && wanted.countsReplicas) {
         this.#host.replication.replicas.countWith(session.lastWrite, true);
+        wait.consumers ??= new ConsumerCount();
+      }
       if (session.gone || (isReady && ((isNew && enough) || now >= deadline))) done(copies);
       else this.#waits.push(wait);
     }
@@ -160,6 +170,8 @@ export class CopyWaits {
     this.#host.world.timers.after(pause, () => {
       this.#isTimed = false;
       this.#look();
+      const counts = this.#waits.flatMap(({ consumers }) => consumers ?? []);
+      this.#host.replication.replicas.acknowledgements.refresh(counts);
     });
   }
 }

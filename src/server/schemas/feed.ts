@@ -62,6 +62,12 @@ export const FEED_FACTS: Schema = object({
   isCopying: FLAG,
 });
 
+export const FEED_PROGRESS: Schema = object({
+  id: STRING,
+  end: COUNT,
+  consumers: list(tuple(STRING, COUNT)),
+});
+
 export const FEED_EXPORT: Schema = object({
   ...fields(STRING, 'id cluster'),
   ...fields(COUNT, 'offset markedAt version'),

@@ -3,6 +3,7 @@ import t from 'tap';
 import { Dataset, LIBRARY } from '../../redis-files/fixture.ts';
 import { SEED } from '../../support/seed.ts';
 import { FakeSource } from '../follow/fake-source.ts';
+import { PlainClient } from '../standalone/plain-client.ts';
 import { ACCOUNTS, contentOfAll, Sites, site, sumOf } from './sites.ts';
 
 const KEYS = Array.from({ length: 200 }, (_, i) => ['SET', `key:${i}`, i]);
@@ -103,6 +104,24 @@ t.test('while a group of the source is down, the last cut ages and stays whole',
   sites.source.nodes[1].restart();
   t.same(...sites.compared());
   t.equal(sites.info().source_sync_full, '1');
+});
+
+t.test('WAIT counts a standby once it has the write, at any node and for any group', async (t) => {
+  const sites = new Sites(SEED, [3, 1], [1]);
+  const { source, standby } = sites;
+  sites.follow();
+  source.pass(2000);
+  for (const node of source.nodes) {
+    const client = new PlainClient(sites.simulation, node);
+    const followers = node === source.leader(1) ? 0 : 2;
+    for (const key of ['a', 'b']) {
+      standby.nodes[0].machine.pause(1500);
+      const value = client.call('INCR', key);
+      t.equal(client.call('WAIT', followers + 1, 1000), followers, `${key} has not arrived`);
+      t.equal(client.call('WAIT', followers + 1, 3000), followers + 1);
+      t.equal(Number(standby.nodes[0].server.node.replica.keyspace.database(0).peek(key)), value);
+    }
+  }
 });
 
 t.test('another node stands in for one that has frozen', async (t) => {

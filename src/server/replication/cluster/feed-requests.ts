@@ -48,6 +48,11 @@ export interface FeedFacts {
   readonly isCopying: boolean;
 }
 
+/** How far a group's feed is, and how far each consumer has stored it. */
+export interface FeedProgress extends Pick<FeedFacts, 'id' | 'end'> {
+  readonly consumers: readonly (readonly [name: string, offset: number])[];
+}
+
 /** A group's part of the first copy. */
 export interface GroupExport extends Pick<FeedFacts, 'id' | 'markedAt' | 'time'> {
   /** The Raft cluster that runs the group. */
@@ -89,6 +94,7 @@ export class FeedRequests {
     else if (replica.keyspace.level < FOURTH_LEVEL) done(TOO_OLD);
     else if (request === 'READ') done(this.#read(replica, consumer, rest));
     else if (request === 'OPEN') this.#open(replica, consumer, done);
+    else if (request === 'PROGRESS') done(this.#progress(replica));
     else if (request === 'JOIN') done(this.#join(replica, rest));
     else if (request === 'WHOLE') done(Number(this.#wasWhole(replica, rest)));
     else if (request === 'EXPORT')
@@ -152,6 +158,14 @@ export class FeedRequests {
       openFor: oldest === null ? null : time - oldest,
       isCopying: this.#host.groups.moves.isCopying,
     };
+  }
+
+  #progress(replica: Replica): Reply {
+    const state = this.#entries.usable(replica)?.state;
+    if (state === undefined) return ENDED;
+    this.#retention.update(state, this.#host.now());
+    const { acknowledged: consumers } = this.#retention;
+    return JSON.stringify({ id: state.id, end: state.offset, consumers } satisfies FeedProgress);
   }
 
   /** Returns the feed's id, and the offset at which one of these moves has brought the first slots. */

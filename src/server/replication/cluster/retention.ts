@@ -44,9 +44,8 @@ export class Retention {
     this.#consumers.delete(consumer);
   }
 
-  /** How many consumers have acknowledged this offset. */
-  countWith(offset: number): number {
-    return [...this.#consumers.values()].filter((need) => need.offset >= offset).length;
+  get acknowledged(): [consumer: string, offset: number][] {
+    return [...this.#consumers].map(([consumer, { offset }]) => [consumer, offset]);
   }
 
   /** The lowest offset that is needed; null: none is. */

@@ -16,6 +16,7 @@ import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError } from '../../../resp/reply.ts';
 import { announced } from '../../policy/announcements.ts';
 import { isLoneServer } from '../../policy/lone-server.ts';
+import { Acknowledgements } from '../cluster/acknowledgements.ts';
 import { ClusterLink } from '../cluster/cluster-link.ts';
 import { coverageFor, otherNodes } from '../cluster/coverage.ts';
 import { type Exports, FeedRequests } from '../cluster/feed-requests.ts';
@@ -52,6 +53,7 @@ export class Replicas implements LocalReplicas {
     partialOk: 0,
     partialErr: 0,
   };
+  readonly acknowledgements: Acknowledgements;
   readonly #host: FeedHost;
   readonly #files: Files;
   readonly #entries: FeedEntries;
@@ -65,6 +67,7 @@ export class Replicas implements LocalReplicas {
   constructor(host: FeedHost, files: Files) {
     this.#host = host;
     this.#files = files;
+    this.acknowledgements = new Acknowledgements(host);
     this.#entries = new FeedEntries(host, () => this.#ownLinks.some((link) => link.isOfOneGroup));
     const requests = new FeedRequests(host, this.#entries, this.#retention, files);
     host.groups.requests.add('FEED', 'stranger', -2, (args, done, session) =>
@@ -185,10 +188,10 @@ export class Replicas implements LocalReplicas {
       .concat(ofAllGroups ? otherNodes(replica, isSecure) : []);
   }
 
-  /** How many have acknowledged the effects of this entry. `asks`: the others are to be asked. */
+  /** How many replicas of this group have acknowledged this entry. `asks`: the others are to be asked. */
   countWith(index: number, asks: boolean): number {
     const { replica } = this.#host.node;
-    const feed = this.#hasConsumers ? this.feed : null;
+    const feed = this.#links.size > 0 ? this.feed : null;
     if (feed === null || replica === null || feed.newest < index) return 0;
     const offset = feed.offsetAfter(index);
     const online = this.#ownLinks.filter(({ phase }) => phase === 'online');
@@ -198,7 +201,7 @@ export class Replicas implements LocalReplicas {
       this.#entries.askForAcks();
     }
     if (asks) this.#entries.look(replica, true);
-    return count + this.#retention.countWith(offset);
+    return count;
   }
 
   get #hasConsumers(): boolean {
