@@ -7,6 +7,7 @@ import { nodePaths } from './paths.ts';
 import { type Damage, type Report, reportLines } from './report.ts';
 import {
   type AdminCommand,
+  AdminError,
   type AdminTools,
   DONE,
   FAILED,
@@ -49,8 +50,11 @@ export const verify: AdminCommand = {
         throw new UsageError('--dir DIR, or a backup FILE, is missing');
       const path = onlyWord(options, 'file');
       const files = tools.look.exists(path) ? groupFiles(tools, path) : null;
-      if (files !== null && files.length > 0)
-        return verifyGroups(tools, files, options.values.has('json'));
+      if (files?.length === 0)
+        throw new AdminError(
+          `${path} has no backups. For a node's directory use --dir; an archive is checked by import`,
+        );
+      if (files !== null) return verifyGroups(tools, files, options.values.has('json'));
       report = await verifyFile(tools, path);
     } else {
       noWords(options);

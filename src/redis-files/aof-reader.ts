@@ -25,6 +25,7 @@ export class AofReader {
   offset: number;
   /** The last `#TS:` annotation before it, in seconds since the epoch; null: there was none. */
   time: number | null = null;
+  previousTime: number | null = null;
   firstTime: number | null = null;
   readonly #window: Window;
 
@@ -47,7 +48,7 @@ export class AofReader {
         demand(left > 0, 'an annotation without an end');
       }
       const stamp = /^#TS:(\d{1,15})\r?\n$/.exec(window.buffer.latin1Slice(window.mark, window.at));
-      if (stamp !== null) this.time = Number(stamp[1]);
+      if (stamp !== null) [this.previousTime, this.time] = [this.time, Number(stamp[1])];
       this.firstTime ??= this.time;
     }
     this.#command();

@@ -31,6 +31,8 @@ export interface Span {
   first: number | null;
   /** The last annotation that was read: it is after `until` if writes were left out. */
   last: number | null;
+  /** The one before it in its file. */
+  previous: number | null;
 }
 
 /** Work in steps of a few milliseconds. Each tells how far it is, from 0 to 1. */
@@ -48,7 +50,7 @@ const RDB_END_BYTES = 9;
  */
 export class Import {
   /** Known after {@link check}. */
-  readonly span: Span = { first: null, last: null };
+  readonly span: Span = { first: null, last: null, previous: null };
   readonly #files: readonly InputFile[];
   /** The only one that a crash may have cut short. It may be empty. */
   readonly #last: InputFile | undefined;
@@ -214,6 +216,7 @@ export class Import {
       while (replay.step()) yield (before + window.offset) / this.bytes;
       this.span.first ??= replay.firstTime;
       this.span.last = replay.time ?? this.span.last;
+      this.span.previous = replay.previousTime;
       if (replay.isCut) break;
       before += file.size;
     }

@@ -75,6 +75,11 @@ export class Replay {
     return this.#reader.time;
   }
 
+  /** That of the one before it. */
+  get previousTime(): number | null {
+    return this.#reader.previousTime;
+  }
+
   /** That of the first one. */
   get firstTime(): number | null {
     return this.#reader.firstTime;

@@ -3,6 +3,7 @@ import { listedIn, MANIFEST } from '../../redis-files/input.ts';
 import type { Files } from '../../world/world.ts';
 import { AdminError, folderOf } from '../tools.ts';
 import { listBases } from './archive/bases.ts';
+import { sizeOf } from './archive/completeness.ts';
 
 /** As Redis names the parts of an append-only file. The first group is the path of the whole. */
 const PART = /^(.+)\.\d+\.(base\.rdb|base\.aof|incr\.aof)$/;
@@ -58,11 +59,7 @@ function wholeOf(files: Files, path: string, given: readonly string[]): string {
 }
 
 function isEmpty(files: Files, path: string): boolean {
-  if (!files.exists(path)) return false;
-  const file = files.open(path, { create: false, readOnly: true });
-  const size = file.size();
-  file.close();
-  return size === 0;
+  return files.exists(path) && sizeOf(files, path) === 0;
 }
 
 function isSame(a: string, b: string): boolean {

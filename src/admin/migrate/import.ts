@@ -19,6 +19,7 @@ import {
   UsageError,
 } from '../tools.ts';
 import { baseFor } from './archive/bases.ts';
+import { type Completeness, checkCompleteness, completenessOf } from './archive/completeness.ts';
 import { chooseParts, type Part } from './archive/origin.ts';
 import { checkSpan, untilOption } from './archive/point-in-time.ts';
 import { wholeDatasets } from './datasets.ts';
@@ -45,7 +46,7 @@ get a LOADING error.
   --skip-unsupported    list and leave out what balsa lacks, such as time series and vector sets
   --until TIME          leave out the writes after this second: 2026-03-01T12:00:00Z, or Unix time.
                         Needs an archive, or an append-only file with timestamps
-  --allow-partial       load archives of single groups although some slots are in none
+  --allow-partial       load archives although some slots are in none, or their last writes are missing
   --allow-mixed         load archives of different clusters together
   --renamed OLD=NEW,... the rename-command lines of the server that wrote an append-only file
   --abort               end an interrupted import, and bring back the data that the nodes have kept
@@ -125,17 +126,19 @@ interface Input {
   readonly files: readonly InputFile[];
   /** In an archive: when its next base was made. */
   readonly nextBase: number | null;
+  readonly completeness: Completeness;
 }
 
 function partsOf(
   tools: AdminTools,
   { words, values }: Options,
   until: number | undefined,
-): readonly (Part & Pick<Input, 'nextBase'>)[] {
+): readonly (Part & Omit<Input, 'files'>)[] {
   const { files } = tools.world;
   const parts = wholeDatasets(files, words).map((path) => {
     const base = baseFor(files, path, until);
-    return { path, base: base?.path ?? path, nextBase: base?.next ?? null };
+    const part = { path, base: base?.path ?? path };
+    return { ...part, nextBase: base?.next ?? null, completeness: completenessOf(files, part) };
   });
   return chooseParts(files, parts, {
     until,
@@ -163,10 +166,8 @@ function fitsWords(contents: readonly Contents[], group: number): string[] {
   return ['FITS', ...[bytes, heapBytes, pieceBytes].map(String)];
 }
 
-interface Source {
-  readonly path: string;
+interface Source extends Omit<Input, 'files'> {
   readonly data: Import;
-  readonly nextBase: number | null;
 }
 
 function sum(numbers: readonly number[]): number {
@@ -207,9 +208,8 @@ class ImportRun {
       renames,
       warn: (text) => this.#meter.warn(text),
     };
-    const sources = inputs.map(({ path, files, nextBase }) => ({
-      nextBase,
-      path,
+    const sources = inputs.map(({ files, ...input }) => ({
+      ...input,
       data: new Import(files, setup),
     }));
     const quick = isEmpty && until === undefined ? await this.#inOnePass(sources) : null;
@@ -235,7 +235,8 @@ class ImportRun {
   async #inOnePass([source, ...others]: readonly Source[]): ReturnType<typeof loadInOnePass> {
     const { tools, links } = this.#setup;
     if (source === undefined || others.length > 0 || links[0] === undefined) return null;
-    const { path, data } = source;
+    const { path, data, completeness } = source;
+    if (completeness.missing !== null || completeness.unfinished.length > 0) return null;
     const show = (): void =>
       this.#meter.show(() => `loading ${path}: ${percentText(data.progress)}`);
     return loadInOnePass(links[0], randomDigits(tools.world.random, 2), data, show);
@@ -281,8 +282,11 @@ class ImportRun {
   async #check(sources: readonly Source[]): Promise<Contents[]> {
     try {
       const contents = sources.map((source) => this.#checkOne(source));
-      const { until } = this.#setup;
-      for (const { path, data, nextBase } of sources) {
+      const { until, options } = this.#setup;
+      const allowsPartial = options.values.has('allow-partial');
+      for (const { path, data, nextBase, completeness } of sources) {
+        for (const text of checkCompleteness(completeness, data.span, { until, allowsPartial }))
+          this.#meter.warn(text);
         const doubt =
           until === undefined ? null : checkSpan(path, { ...data.span, nextBase }, until);
         if (doubt !== null) this.#meter.warn(doubt);

@@ -86,8 +86,11 @@ export const FOLLOW_CHECK: Schema = object({
   ),
 });
 
-export const ARCHIVE_ORIGIN: Schema = object({
-  scope: { enum: ['cluster', 'group'] },
-  ...fields(list(STRING), 'groups members'),
-  history: list(object({ time: COUNT, slots: RANGES })),
-});
+export const ARCHIVE_ORIGIN: Schema = object(
+  {
+    scope: { enum: ['cluster', 'group'] },
+    ...fields(list(STRING), 'groups members'),
+    history: list(object({ time: COUNT, slots: RANGES })),
+  },
+  { isOfStandby: FLAG },
+);

@@ -1,6 +1,7 @@
 /** Archives of a whole cluster and of single groups, and what `import` makes of them. */
 import t from 'tap';
 import { runAdmin } from '../../../src/admin/cli.ts';
+import { baseName, WRITES } from '../../../src/admin/migrate/archive/bases.ts';
 import { ORIGIN } from '../../../src/admin/migrate/archive/origin.ts';
 import { SEED } from '../../support/seed.ts';
 import { contentOf } from '../feed/sim-replica.ts';
@@ -90,6 +91,53 @@ t.test('import refuses a missing or foreign part by name', async (t) => {
   t.match(await restore('group0', '--allow-partial'), /^0 .*1 key loaded/s);
   t.match(await restore('group0', 'group1'), /^0 .*parts of transactions.*3 keys loaded/s);
   t.match(await restore('group0', 'all'), /^0 .*group0 is not needed.*3 keys loaded/s);
+});
+
+t.test('import refuses an archive whose writes were cut short', async (t) => {
+  const { sites, source, machine, pass, archive, restore } = start([1]);
+  const { files } = machine.world;
+  const tool = await archive('all', source.nodes[0]);
+  const [{ path, time }] = tool.bases;
+  const writes = files.open(`${path}/${WRITES}`, { create: false });
+  sites.write(['SET', 'd', 4]);
+  await pass(2500);
+  const size = writes.size();
+  sites.write(['SET', 'e', 5]);
+  await pass(2500);
+  tool.kill();
+  t.match(await restore('all'), /^0 all: 5 keys loaded/);
+  machine.world.files.open(`${path}/${WRITES}`, { create: false }).truncate(size);
+  t.match(
+    await restore('all'),
+    new RegExp(`^1 .*incr.aof has only ${size} of the .*--allow-partial`),
+  );
+  t.match(await restore('all', '--until', `${time}`), /^0 all: 3 keys loaded/);
+  t.match(await restore('all', '--allow-partial'), /^0 .*WARNING.*has only.*4 keys loaded/s);
+  machine.world.files.remove(`${path}/${ORIGIN}`);
+  machine.world.files.makeDirectory(`all/${baseName(2, time + 9)}`);
+  t.match(await restore('all'), /^0 .*has only.*later base all.000002.*4 keys loaded/s);
+});
+
+t.test('a restore to a time at which its source, a standby, lagged gets a warning', async (t) => {
+  const { sites, source, machine, pass, archive, restore } = start([1]);
+  const [node] = sites.standby.nodes;
+  const seconds = () => `${Math.floor(machine.world.clock.wall() / 1000)}`;
+  sites.follow();
+  await pass(2000);
+  const tool = await archive('copy', node);
+  await pass(2000);
+  const early = seconds();
+  await pass(2000);
+  node.machine.pause(8000);
+  await pass(2000);
+  sites.write(['SET', 'd', 4]);
+  await pass(2000);
+  const late = seconds();
+  await pass(8000);
+  tool.kill();
+  source.must(node, 'REPLICAOF', 'NO', 'ONE');
+  t.match(await restore('copy', '--until', early), /^0 copy: 3 keys loaded/);
+  t.match(await restore('copy', '--until', late), /^0 .*WARNING.*standby, which lagged.*3 keys/s);
 });
 
 t.test(

@@ -8,11 +8,10 @@ import { formatRanges, type SlotRange } from '../../../slots/ranges.ts';
 import type { File, World } from '../../../world/world.ts';
 import { AdminError } from '../../tools.ts';
 import { type Change, parsePosition, positionText, type Sink } from '../feed/changes.ts';
-import { baseName, listBases, MANIFEST } from './bases.ts';
+import { baseName, listBases, MANIFEST, WRITES } from './bases.ts';
 import { MARK, MARK_LINE, ORIGIN, type Origin, readOrigin, readText } from './origin.ts';
 
 const BASE = 'appendonly.aof.1.base.rdb';
-const WRITES = 'appendonly.aof.1.incr.aof';
 const INCOMING = 'temp-base.rdb';
 const MULTI: Buffer = encodeCommand(['MULTI']);
 const EXEC: Buffer = encodeCommand(['EXEC']);
@@ -196,7 +195,7 @@ export class Archive implements Sink {
   /** `moved`: the slots that the group has from now on. */
   #noteOrigin({ path, time }: Current, moved?: readonly SlotRange[]): void {
     if (this.#offer === undefined) return;
-    const { scope, groups, members } = this.#offer;
+    const { scope, groups, members, follows } = this.#offer;
     const slots = moved ?? this.#offer.slots;
     const before = (this.origin?.history ?? []).filter((one) => one.time < time);
     const isSame = JSON.stringify(before.at(-1)?.slots) === JSON.stringify(slots);
@@ -204,6 +203,7 @@ export class Archive implements Sink {
       scope,
       groups,
       members,
+      isOfStandby: follows !== undefined || this.origin?.isOfStandby,
       history: isSame ? before : [...before, { time, slots }],
     };
     this.#replace(path, ORIGIN, `${JSON.stringify(this.origin)}\n`);

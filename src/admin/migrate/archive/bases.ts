@@ -5,6 +5,7 @@ import { timeText } from './point-in-time.ts';
 
 /** Written last: a folder without it is unfinished. */
 export const MANIFEST = 'appendonly.aof.manifest';
+export const WRITES = 'appendonly.aof.1.incr.aof';
 const NAME = /^(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
 
 export interface Base {
@@ -20,6 +21,11 @@ export function baseName(number: number, time: number): string {
 
 /** The oldest first. Empty if `folder` is no archive. */
 export function listBases(files: Files, folder: string): readonly Base[] {
+  return listFolders(files, folder).filter(({ path }) => files.exists(`${path}/${MANIFEST}`));
+}
+
+/** The same with the unfinished ones. */
+export function listFolders(files: Files, folder: string): readonly Base[] {
   let names: readonly string[];
   try {
     names = files.list(folder);
@@ -29,7 +35,7 @@ export function listBases(files: Files, folder: string): readonly Base[] {
   const bases = names.flatMap((name) => {
     const [, number, year, month, day, ...clock] = NAME.exec(name) ?? [];
     const path = `${folder.replace(/\/+$/, '')}/${name}`;
-    if (number === undefined || !files.exists(`${path}/${MANIFEST}`)) return [];
+    if (number === undefined) return [];
     const time = Date.parse(`${year}-${month}-${day}T${clock.join(':')}Z`) / 1000;
     return [{ path, number: Number(number), time }];
   });

@@ -25,6 +25,8 @@ export interface Origin extends Pick<Coverage, 'scope' | 'groups'> {
   readonly history: readonly { readonly time: number; readonly slots: readonly SlotRange[] }[];
   /** The nodes that stand in for the given addresses. */
   readonly members: readonly string[];
+  /** The source has been a standby, which knows the times of writes only while it keeps up. */
+  readonly isOfStandby?: boolean | undefined;
 }
 
 /** Empty if the file does not exist. */
