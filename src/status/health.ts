@@ -100,8 +100,15 @@ export function reportedProblems(informed: NodeStatus, all: readonly NodeStatus[
     // The other side of a fork takes no entries, however fast it is.
     ...(isForked(informed) ? [] : slowProblems(informed)),
     ...all.flatMap((report) => nodeProblems(report).map((one) => weighed(one, isOfReader(report)))),
+    ...all.flatMap(stalenessProblems),
     ...differencesInGroup(all),
   ];
+}
+
+function stalenessProblems({ raft, server, serving }: NodeStatus): Problem[] {
+  if (raft.state !== 'up' || serving?.isFreshReader !== false) return [];
+  const text = `Reader ${server.address} is beyond raft.max-staleness, and refuses READONLY reads. Check its link to the leader`;
+  return [problem('reader-impaired', text)];
 }
 
 function isOfReader({ serving }: NodeStatus): boolean {

@@ -123,6 +123,17 @@ function returningReaders(group: Group, empty: readonly Server[]): Team[] {
   return added.length === 0 || group.leader === null ? [] : [{ group, added, slots: [] }];
 }
 
+/** Its configuration has probably been lost with its files. */
+function refuseFormerReaders(groups: readonly Group[], empty: readonly Server[]): void {
+  const members = groups.flatMap(({ readers = [] }) => readers);
+  const server = empty.find((one) => !isReader(one) && members.some((member) => isAt(one, member)));
+  if (server === undefined) return;
+  throw new AdminError(
+    `${server.address} was a reader, and now lacks raft.reader. Restart it with raft.reader yes. To make it ` +
+      'a voter, remove the reader first with balsa-admin cluster leave',
+  );
+}
+
 function refuseReaders(empty: readonly Server[]): void {
   const reader = empty.find(isReader);
   if (reader === undefined) return;
@@ -184,6 +195,7 @@ export function planRepairs(
   const readers = groups.flatMap((group) => returningReaders(group, given));
   const empty = given.filter((one) => !readers.some(({ added }) => added.includes(one)));
   refuseReaders(empty);
+  refuseFormerReaders(groups, empty);
   const largest = Math.max(...groups.map(({ members }) => members.length));
   const lacksVote =
     groups.length === 1 && largest === 2 && groups.flatMap(witnessesOf).length === 0;

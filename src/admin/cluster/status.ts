@@ -1,6 +1,7 @@
 import { addressText } from '../../base/address.ts';
 import { countSlots, formatRanges } from '../../slots/ranges.ts';
 import type { GroupView, NodeDetails, NodeView } from '../../status/api-types.ts';
+import { zoneText } from '../../status/leader-zone.ts';
 import { isFault, problem } from '../../status/problems.ts';
 import type { CrossGroupStatus, DatabaseStatus } from '../../status/types.ts';
 import { countText, plainText, sizeText } from '../sizes.ts';
@@ -122,7 +123,9 @@ function memberText({ id, zone, lag, details, notReady }: MemberReport): string 
     `lag ${lag}`,
     notReady === null ? 'ready' : `not ready (${notReady})`,
   ];
-  return [`node ${id}`, ...(zone === '' ? [] : [`zone ${zone}`]), ...(facts ?? [])].join(', ');
+  return [`node ${id}`, ...(zone === '' ? [] : [`zone ${zoneText(zone)}`]), ...(facts ?? [])].join(
+    ', ',
+  );
 }
 
 function groupText({

@@ -14,6 +14,7 @@ import {
   type SlotState,
 } from '../../slots/state.ts';
 import { leaderZoneOf } from '../../status/leader-zone.ts';
+import { isHeard } from '../../status/links.ts';
 import { STALLED_REPAIR } from '../../status/node-problems.ts';
 import type { NodeStatus } from '../../status/types.ts';
 import { LoginRejected, Starting, Unreachable } from '../connection.ts';
@@ -21,6 +22,8 @@ import { AdminError } from '../tools.ts';
 import type { Nodes } from './nodes.ts';
 
 const GROUP_DIGITS = 32;
+/** Several round trips to the furthest region. */
+const SILENT_READER_MS = 1500;
 
 export interface RunningMove {
   readonly target: string;
@@ -205,6 +208,31 @@ function isReader(
   );
 }
 
+/** Waits for the answers, but only briefly for a reader that its leader does not hear either. */
+function withoutSilentReaders(
+  nodes: Nodes,
+  asked: Awaited<ReturnType<typeof listed>>,
+  answers: readonly Promise<Member>[],
+): Promise<Member[]> {
+  const giveUp = async (id: number, address: string): Promise<Member> => {
+    await new Promise<void>((resolve) => {
+      const check = (member: Member): void => {
+        const members = leaderAmong([member])?.status.raft.members ?? [];
+        if (members.some((one) => one.id === id && one.isReader && !isHeard(one.progress)))
+          resolve();
+      };
+      for (const answer of answers) answer.then(check, () => {});
+    });
+    await nodes.pause(SILENT_READER_MS);
+    return { id, address, server: `Reader ${address} answers neither its leader nor this tool` };
+  };
+  return Promise.all(
+    asked.map(({ name, address }, i) =>
+      Promise.race([answers[i] as Promise<Member>, giveUp(nodeIdIn(name), address)]),
+    ),
+  );
+}
+
 /** Asks every member of a group. The leader's list of them is newer than that of another group. */
 async function askGroup(
   nodes: Nodes,
@@ -214,7 +242,7 @@ async function askGroup(
   const own = (all: typeof known): typeof known => all.filter(({ name }) => name.startsWith(id));
   const ask = ({ name, address }: (typeof known)[number]): Promise<Member> =>
     askMember(nodes, name, address);
-  const members = await Promise.all(own(known).map(ask));
+  const members = await withoutSilentReaders(nodes, own(known), own(known).map(ask));
   const informed = leaderAmong(members) ?? serversOf({ members })[0];
   if (informed === undefined) return members;
   const current = await listed(nodes, informed.address).catch(() => known);

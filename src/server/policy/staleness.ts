@@ -7,17 +7,29 @@ import type { Shared } from '../node/shared.ts';
 /** A reader's bound in ms without `raft.max-staleness`. It outlasts an election between regions. */
 const READER_BOUND = 5000;
 
-type Host = Pick<Shared, 'world' | 'settings' | 'events'>;
+interface Host extends Pick<Shared, 'world' | 'settings' | 'events'> {
+  readonly pubsub: { readonly tracking: { forgetAll(): void } };
+}
 
 /** Enforces `raft.max-staleness` on the reads that READONLY clients get from a follower. */
 export class StalenessBound {
   readonly #host: Host;
+  /** It has been within its bound since it has last said that it is not. */
+  #wasWithin = false;
 
   constructor(host: Host) {
     this.#host = host;
-    host.events.memberTick.add(({ readIndexes }) => {
-      if (this.milliseconds > 0) readIndexes.probe(this.#now(), this.milliseconds);
+    host.events.memberTick.add((replica) => {
+      if (this.milliseconds > 0) this.#tick(replica);
     });
+  }
+
+  #tick(replica: Replica): void {
+    replica.readIndexes.probe(this.#now(), this.milliseconds);
+    if (replica.isLeader || this.provenIndex(replica) !== null || !this.#wasWithin) return;
+    this.#wasWithin = false;
+    // What clients have cached is as old as this node's data, and no invalidation can reach them now.
+    this.#host.pubsub.tracking.forgetAll();
   }
 
   /** 0: there is no bound. */
@@ -37,7 +49,9 @@ export class StalenessBound {
   provenIndex({ readIndexes, applied }: Replica): LogIndex | null {
     if (this.milliseconds === 0) return NO_INDEX;
     const index = readIndexes.freshness.requiredIndex(this.#now(), this.milliseconds);
-    return index !== null && index <= applied ? index : null;
+    if (index === null || index > applied) return null;
+    this.#wasWithin = true;
+    return index;
   }
 
   #now(): Instant {

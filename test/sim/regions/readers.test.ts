@@ -31,6 +31,26 @@ t.test('a reader stays one through a snapshot, a restart and a repair', async (t
   t.same(votes(leader), [true, true, true]);
 });
 
+t.test('status warns of a reader that is cut off, and waits little for a frozen one', async (t) => {
+  const { s, leader, reader } = withReader();
+  s.cutOff(reader);
+  s.pass(6000);
+  t.match(await s.admin('status', leader), /warning.*Reader \S+ is beyond raft.max-staleness/);
+  reader.machine.pause(60_000);
+  const start = s.simulation.now;
+  t.match(await s.admin('status', leader), /warning.*answers neither its leader/);
+  t.ok(s.simulation.now - start < 3000, `${s.simulation.now - start} ms`);
+});
+
+t.test('repair names the setting that a wiped reader has lost', async (t) => {
+  const { s, leader, reader } = withReader();
+  loseVolume(reader);
+  reader.restart();
+  s.pass(1000);
+  reader.server.settings.raftReader = false;
+  t.match(await s.admin('repair', leader, reader), /now lacks raft.reader.*exit 1/s);
+});
+
 t.test('it counts in no majority, nor for WAIT and min-replicas-to-write', async (t) => {
   const { s, leader, followers, reader } = withReader();
   t.equal(s.call(leader, 'WAIT', 3, 100), 2);

@@ -1,6 +1,7 @@
 /** `raft.max-staleness`. */
 import t from 'tap';
 import { Pending, plain } from '../scene.ts';
+import { PlainClient } from '../standalone/plain-client.ts';
 import { suspend } from '../suspension.ts';
 import { READER, Regions } from './regions.ts';
 
@@ -75,6 +76,19 @@ for (const groups of [1, 2]) {
     t.throws(() => ask('GET b'), /MASTERDOWN/);
   });
 }
+
+t.test('a client that caches is told to drop all when the bound has passed', async (t) => {
+  const { s, reader } = bounded();
+  s.must(reader, 'CONFIG', 'SET', 'raft.max-staleness', 6000);
+  const client = new PlainClient(s.simulation, reader, reader.address.port);
+  client.pipeline([['HELLO', 3], ['READONLY'], ['CLIENT', 'TRACKING', 'ON']]);
+  s.cutOff(reader);
+  s.pass(4000);
+  t.equal(client.call('GET', 'k'), 'old');
+  client.pushes.length = 0;
+  s.pass(2000);
+  t.same(client.pushes.at(-1), ['invalidate', null]);
+});
 
 t.test('the time on a slow link counts', async (t) => {
   const { s, leader, reader, read } = bounded();

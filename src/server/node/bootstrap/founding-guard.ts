@@ -22,7 +22,8 @@ export function foundsByItself({ raftPeers, raftInit }: Settings): boolean {
 
 /** Whether such a cluster also takes slots without a command. */
 export function foundsWithSlots(settings: Settings): boolean {
-  return foundsByItself(settings) && settings.raftAutoInit && settings.raftSlotConfig !== '';
+  const { raftAutoInit, raftReader, raftSlotConfig } = settings;
+  return foundsByItself(settings) && raftAutoInit && !raftReader && raftSlotConfig !== '';
 }
 
 /** Evidence that an empty node is a member that has lost its files, and must not found a cluster. */
