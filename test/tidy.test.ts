@@ -142,6 +142,7 @@ const ENTRY_POINTS: readonly string[] = [
   'raftlog/cli.ts',
   'raftlog/index.ts',
   'test/engines/main.ts',
+  'test/jepsen/hosts/routes.ts',
   'test/jepsen/main.ts',
   'test/soak/main.ts',
   'test/sim/shipped/rewrite.ts',

@@ -61,12 +61,8 @@ export const REPLACED = [
 
 /** Exports that the sources no longer have, as module, name, type and value. */
 export const DROPPED = [
-  [
-    'commands/load/load-entry',
-    'emptyDatabases',
-    '(keyspace: Keyspace) => void',
-    'flushDatabases',
-  ],
+  ['commands/load/load-entry', 'emptyDataset', '(context: RunContext) => void', 'flushDataset'],
+  ['commands/load/load-entry', 'emptyDatabases', '(keyspace: Keyspace) => void', 'flushDatabases'],
   [
     'commands/load/state',
     'isLoadDone',

@@ -76,7 +76,7 @@ function runStep(context: RunContext, table: CommandLookup, step: Step): Reply {
     if (keyspace.replaced.areKept) {
       dropLoaded(keyspace);
       keyspace.replaced.putBack();
-    } else emptyDataset(context);
+    } else flushDataset(context);
     setLoadState(keyspace, null);
     return 1;
   }
@@ -133,7 +133,7 @@ export function makeWay(context: RunContext, keeps: boolean): void {
   if (keeps && replaced.areKept) dropLoaded(keyspace);
   else if (keeps && !keyspace.isImporting) replaced.keep();
   else {
-    emptyDataset(context);
+    flushDataset(context);
     takeStagedLibraries(keyspace);
     replaced.drop();
   }
@@ -173,7 +173,7 @@ export function loadPiece(
 }
 
 /** Users and cached scripts stay. */
-export function emptyDataset({ keyspace, budget }: RunContext): void {
+function flushDataset({ keyspace, budget }: RunContext): void {
   dropLibraries(keyspace, null, budget);
   noteFlush(keyspace, FLUSH_LIBRARIES);
   flushDatabases(keyspace);
