@@ -19,8 +19,8 @@ import {
   FEED_CURSOR,
   FEED_EXPORT,
   FEED_FACTS,
-  FEED_PROGRESS,
   FEED_MARK,
+  FEED_PROGRESS,
   FEED_SCOPE,
   FOLLOW_CHECK,
 } from './feed.ts';

@@ -41,7 +41,8 @@ export class Acknowledgements {
     this.#isAsking = true;
     fanOut<string, Reply>(
       holdersOf(slots),
-      (group, answer) => groups.calls.toGroup(group, ['RAFT.SLOTS', 'FEED', 'PROGRESS', ''], answer),
+      (group, answer) =>
+        groups.calls.toGroup(group, ['RAFT.SLOTS', 'FEED', 'PROGRESS', ''], answer),
       (replies) => {
         this.#isAsking = false;
         const all = [...replies.values()].flatMap((reply) => {
