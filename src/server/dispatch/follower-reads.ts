@@ -4,6 +4,7 @@ import { checksRights } from '../../commands/command.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
 import { isError } from '../../resp/reply.ts';
+import { NO_SLOT } from '../../slots/key-slot.ts';
 import type { Observer } from '../observe/observer.ts';
 import { isLockedSince, type StalenessBound } from '../policy/staleness.ts';
 import { isForLeader } from '../scripts/on-follower.ts';
@@ -55,6 +56,8 @@ export class FollowerReads {
     const isRestricted = checksRights(command) && access.rights(session) !== null;
     const { slots } = replica.keyspace;
     const proven = staleness.provenIndex(replica);
+    // A script may read keys that it has not declared.
+    const reach = command.runsOthers === true ? NO_SLOT : task.slot;
     if (isError(request)) session.reply(request);
     else if (task.slot >= 0 && slots?.serves(task.slot) === false) return false;
     else if (this.#tasks.needsEntry(command, task.slot)) return false;
@@ -63,7 +66,7 @@ export class FollowerReads {
       if (command.kind === 'write') return false;
       statistics.observer.refuse(command, false);
       session.reply(staleness.refusal);
-    } else if (isLockedSince(replica, task.slot, proven)) return false;
+    } else if (isLockedSince(replica, reach, proven)) return false;
     else if (session.pending === 0 && replica.applied >= session.lastWrite) {
       statistics.observer.enterNow(session, command, args);
       const reply = reads.runStale(command, request, session, isRestricted);

@@ -146,5 +146,8 @@ t.test(
     s.cutOff(nodes[i], readers[i]);
     s.pass(BOUND + 50);
     t.equal(s.readOnly(readers[i], 'GET', 'ba'[i]), 'TRYAGAIN');
+    const script = ['EVAL_RO', "return redis.call('GET', ARGV[1])", '1', 'cd'[i], 'ba'[i]];
+    s.readOnly(readers[i], ...script);
+    t.equal(s.readOnly(readers[i], ...script), 'TRYAGAIN', 'nor by a script that declares another');
   },
 );
