@@ -36,6 +36,7 @@ interface Transfer {
 interface AdminHost extends BootstrapHost {
   readonly peerDoor: PeerDoor;
   readonly reads: Reads;
+  readonly status: { readonly leaderReturn: { successor(replica: Replica): NodeId } };
   readonly witnesses: { readonly hosted: Pick<RaftAdmin, 'hostWitness' | 'unhostWitness'> };
 }
 
@@ -123,7 +124,9 @@ export class Admin implements RaftAdmin {
       return;
     }
     const timeout = REPLAY_ELECTIONS * settings.raftElectionTimeout;
-    const request = { world, raft: replica.raft, wanted: asNodeId(id), timeout };
+    const wanted =
+      id === NO_NODE ? this.#server.status.leaderReturn.successor(replica) : asNodeId(id);
+    const request = { world, raft: replica.raft, wanted, timeout };
     awaitSuccessor(request, (target) => {
       this.#transferTo(replica, target, done);
       this.#server.touch();

@@ -22,6 +22,7 @@ export interface Asker {
 
 interface ShutdownHost extends Shared {
   readonly replication: { readonly replicas: Replicas };
+  readonly status: { readonly leaderReturn: { successor(replica: Replica): NodeId } };
   /** Clients' commands that may still get a reply. */
   readonly unanswered: number;
   /** Elements that are being put back. */
@@ -31,8 +32,9 @@ interface ShutdownHost extends Shared {
 }
 
 /**
- * Graceful stop: leadership goes to the most advanced follower, clients get the replies of what is
- * committed, the log is flushed. Whatever takes longer than `shutdown-timeout` is cut short.
+ * Graceful stop: leadership goes to a follower in the preferred zone or else the most advanced one, clients get
+ * the replies of what is committed, the log is flushed. Whatever takes longer than `shutdown-timeout` is
+ * cut short.
  */
 export class Shutdown {
   readonly #server: ShutdownHost;
@@ -86,7 +88,8 @@ export class Shutdown {
     }
     // The other half is for the transfer and the last replies.
     const timeout = (settings.shutdownTimeout * 1000) / 2;
-    const request = { world, raft: replica.raft, wanted: NO_NODE, timeout };
+    const wanted = this.#server.status.leaderReturn.successor(replica);
+    const request = { world, raft: replica.raft, wanted, timeout };
     this.#successorWait = awaitSuccessor(request, (target) => this.#transfer(replica, target));
   }
 

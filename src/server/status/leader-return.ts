@@ -1,5 +1,5 @@
 import { addressText } from '../../base/address.ts';
-import { type LogIndex, NO_INDEX, type NodeId } from '../../base/ids.ts';
+import { type LogIndex, NO_INDEX, NO_NODE, type NodeId } from '../../base/ids.ts';
 import { dataVoterIds } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { whyUnfitToLead, zoneText } from '../../status/leader-zone.ts';
@@ -8,8 +8,9 @@ import type { PeerQuestions } from './peer-questions.ts';
 import type { Answer, Question } from './questions.ts';
 import type { StatusSource } from './source.ts';
 
-/** Milliseconds between two questions to a voter. */
+/** Milliseconds between two questions to a voter. A leader in the preferred zone only looks for a successor. */
 const POLL_INTERVAL = 1000;
+const HOME_POLL_INTERVAL = 5000;
 /** Milliseconds for which a member must be fit before it gets leadership. Each attempt doubles them. */
 const FIRST_PROBATION = 5000;
 const MAX_PROBATION = 20_000;
@@ -52,7 +53,7 @@ export class LeaderReturn {
     this.#peers = peers;
     const { events, settings } = server;
     events.memberTick.add((replica) => {
-      if (this.#isAway) this.#poll(replica);
+      if (this.#hasPreference) this.#poll(replica);
       else if (this.#candidates.size > 0) this.#candidates.clear();
     });
     events.beforeTransfer.add(() => {
@@ -84,10 +85,23 @@ export class LeaderReturn {
     return [{ code: 'leader-away', text }];
   }
 
-  get #isAway(): boolean {
+  /** A fit voter in the preferred zone, for a leader that is told to hand over; 0: there is none. */
+  successor(replica: Replica): NodeId {
+    for (const [id, candidate] of this.#candidates) {
+      const isFit = candidate.fitSince !== null && whyBehind(replica, id, candidate) === null;
+      if (isFit && replica.peers.link(id)?.connected === true) return id;
+    }
+    return NO_NODE;
+  }
+
+  get #hasPreference(): boolean {
     const { node, settings } = this.#server;
-    const zone = settings.raftLeaderZone;
-    return zone !== '' && zone !== settings.availabilityZone && node.replica?.isLeader === true;
+    return settings.raftLeaderZone !== '' && node.replica?.isLeader === true;
+  }
+
+  get #isAway(): boolean {
+    const { raftLeaderZone, availabilityZone } = this.#server.settings;
+    return this.#hasPreference && raftLeaderZone !== availabilityZone;
   }
 
   #poll(replica: Replica): void {
@@ -100,12 +114,14 @@ export class LeaderReturn {
       this.#candidates.set(id, candidate);
       if (candidate.isAsked || now < candidate.askAt) continue;
       candidate.isAsked = true;
-      candidate.askAt = now + POLL_INTERVAL;
+      const isSettled =
+        !this.#isAway && (candidate.fitSince !== null || candidate.obstacle === null);
+      candidate.askAt = now + (isSettled ? HOME_POLL_INTERVAL : POLL_INTERVAL);
       // The first question has to open a link, which takes several round trips.
       const timeout = POLL_INTERVAL + this.#server.settings.raftElectionTimeout;
       this.#peers.ask(id, REPORT, timeout, (answer) => {
         candidate.isAsked = false;
-        if (this.#isAway && this.#candidates.get(id) === candidate)
+        if (this.#hasPreference && this.#candidates.get(id) === candidate)
           this.#judge(replica, id, candidate, answer);
       });
     }
@@ -121,7 +137,7 @@ export class LeaderReturn {
     candidate.target = replica.raft.commit;
     candidate.connects = replica.peers.link(id)?.connects ?? 0;
     if (isElsewhere || obstacle !== null) {
-      if (candidate.fitSince !== null) this.#troubledAt = now;
+      if (candidate.fitSince !== null && this.#isAway) this.#troubledAt = now;
       candidate.fitSince = null;
       candidate.obstacle = isElsewhere ? null : obstacle;
       return;
@@ -129,7 +145,7 @@ export class LeaderReturn {
     candidate.fitSince ??= now;
     const left = candidate.fitSince + probationAfter(this.#attempts) - now;
     candidate.obstacle = `takes over in ${Math.max(1, Math.ceil(left / 1000))} s, if it stays ready`;
-    if (left <= 0) this.#handOver(replica, id);
+    if (left <= 0 && this.#isAway) this.#handOver(replica, id);
   }
 
   #handOver(replica: Replica, id: NodeId): void {

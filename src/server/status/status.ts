@@ -44,7 +44,7 @@ const MAX_UNREAD_ANSWERS: number = 16 * 1024 * 1024;
 export class Status {
   readonly #source: StatusSource;
   readonly #witnessZones: WitnessZones;
-  readonly #leaderReturn: LeaderReturn;
+  readonly leaderReturn: LeaderReturn;
   readonly #admission: Admission;
   /** By the wall clock. */
   readonly startedAt: number;
@@ -62,7 +62,7 @@ export class Status {
     this.#admission = new Admission(source);
     this.peers = new PeerQuestions(source, (question, done) => this.answer(question, done));
     this.#witnessZones = new WitnessZones(source, this.peers);
-    this.#leaderReturn = new LeaderReturn(source, this.peers);
+    this.leaderReturn = new LeaderReturn(source, this.peers);
     // This keeps the reading of the disk's space current, however seldom it is asked for.
     source.events.tick.add(() => diskSpace(source));
     const tells = (read: (parameters: Question['parameters']) => unknown): Answerer => {
@@ -110,13 +110,13 @@ export class Status {
         ...source.groups.alarms,
         ...forkAlarms(source),
         ...source.copies.alarms,
-        ...this.#leaderReturn.alarms,
+        ...this.leaderReturn.alarms,
         ...ruleAlarms(source),
       ],
       serving,
       admission: this.#admission.read(),
       witnessZones: this.#witnessZones.read(),
-      ...(this.#leaderReturn.hasHandedOver && { hasHandedOver: true }),
+      ...(this.leaderReturn.hasHandedOver && { hasHandedOver: true }),
       settings: comparedSettings(source),
     };
   }

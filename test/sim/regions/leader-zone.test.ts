@@ -1,5 +1,6 @@
 /** `raft.leader-zone`. */
 import t from 'tap';
+import { Pending } from '../scene.ts';
 import { prefer, READER, Regions, raftOf } from './regions.ts';
 
 function led(zones: string) {
@@ -40,6 +41,21 @@ t.test('it returns within 30 s after each of many outages, but not for ever', as
     s.pass(30_000);
   }
   t.ok(outages > 10 && outages < 30, `${outages} outages`);
+});
+
+t.test('a leader that is told to hand over stays within the zone', async (t) => {
+  const { s, nodes } = led('aba');
+  const [first, , second] = nodes;
+  s.pass(3000);
+  t.equal(s.call(first, 'RAFT.TRANSFER_LEADER'), 'OK');
+  t.ok(second.leads);
+  first.crash('kill');
+  first.restart();
+  s.simulation.network.setExtraDelay(second.machine.name, first.machine.name, 5);
+  s.pass(4000);
+  new Pending(s.client(second), 'SHUTDOWN');
+  s.pass(1000);
+  t.ok(first.leads);
 });
 
 t.test('a member on a flaky link gets no leadership', async (t) => {
