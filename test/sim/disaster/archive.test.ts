@@ -76,7 +76,7 @@ t.test('import refuses a missing or foreign part by name', async (t) => {
   const { sites, source, pass, archive, restore } = start([1, 1]);
   for (const [i, node] of source.nodes.entries())
     await archive(`group${i}`, node, { scope: 'group' });
-  await archive('all', source.nodes[1]);
+  const all = await archive('all', source.nodes[1]);
   await archive('other', sites.standby.nodes[0]);
   t.equal(source.move(0, 1, '0-3999'), 'OK');
   await pass(1500);
@@ -91,6 +91,10 @@ t.test('import refuses a missing or foreign part by name', async (t) => {
   t.match(await restore('group0', '--allow-partial'), /^0 .*1 key loaded/s);
   t.match(await restore('group0', 'group1'), /^0 .*parts of transactions.*3 keys loaded/s);
   t.match(await restore('group0', 'all'), /^0 .*group0 is not needed.*3 keys loaded/s);
+  all.kill();
+  await archive('late', source.nodes[0], { scope: 'group' });
+  await pass(11_000);
+  t.match(await restore('late', 'all'), /^1 .*all has all groups, but ends at .* before late/);
 });
 
 t.test('import refuses an archive whose writes were cut short', async (t) => {

@@ -12,12 +12,15 @@ import {
 import type { Files } from '../../../world/world.ts';
 import { shortId } from '../../cluster/survey.ts';
 import { AdminError } from '../../tools.ts';
+import { timeText } from './point-in-time.ts';
 
 /** A base lacks this file if its source is not balsa, or if release 0.3 was at either end. */
 export const ORIGIN = 'source.json';
 /** One line: the position, the length of the writes there, their last time, and whose clock that is. */
 export const MARK = 'position';
 export const MARK_LINE: RegExp = /^(\S+) (\d{1,15}) (\d{1,15}) (own|source)\n$/;
+/** Archives that were stopped together end within so many seconds. */
+const SAME_END_SECONDS = 5;
 const MAX_TEXT_BYTES: number = 16 * 1024 * 1024;
 
 export interface Origin extends Pick<Coverage, 'scope' | 'groups'> {
@@ -99,6 +102,12 @@ export function chooseParts<P extends Part>(
     .sort((a, b) => lastTime(b.part) - lastTime(a.part));
   if (whole !== undefined) {
     const surplus = known.filter((one) => one !== whole).map(({ part }) => part);
+    const end = lastTime(whole.part);
+    const later = surplus.find((part) => Math.min(until, lastTime(part)) > end + SAME_END_SECONDS);
+    if (later !== undefined)
+      throw new AdminError(
+        `${whole.part.path} has all groups, but ends at ${timeText(end)}, before ${later.path}. Leave one out`,
+      );
     for (const { path } of surplus)
       warn(`${path} is not needed, because ${whole.part.path} has all groups`);
     return parts.filter((part) => !surplus.includes(part));
