@@ -256,10 +256,14 @@ function sourceProblems({ replication }: NodeStatus): Problem[] {
     return [problem('source-halted', `Following ${source} has halted: ${replication.problem}`)];
   }
   const link = replication.link?.isUp === false ? ', which is not in sync' : '';
+  const hasFailed = replication.id === null && replication.problem !== null;
   const part = replication.slots ? `the slots ${replication.slots} of ` : '';
   return [
     problem('following', `Writes are refused while the cluster follows ${part}${source}${link}`),
     ...behindProblems(`This copy of ${source}`, replication.cutAgeSeconds),
+    ...(hasFailed
+      ? [problem('copy-behind', `No copy of ${source} has arrived: ${replication.problem}`)]
+      : []),
   ];
 }
 
