@@ -2,6 +2,7 @@
 import t from 'tap';
 import { Dataset, LIBRARY } from '../../redis-files/fixture.ts';
 import { SEED } from '../../support/seed.ts';
+import { loseVolume } from '../bootstrap/peers-cluster.ts';
 import { FakeSource } from '../follow/fake-source.ts';
 import { PlainClient } from '../standalone/plain-client.ts';
 import { ACCOUNTS, contentOfAll, Sites, site, sumOf } from './sites.ts';
@@ -238,6 +239,42 @@ t.test('a standby keeps the keys of a group that its source gives up', async (t)
   t.same(contentOfAll(sites.standby), before);
   t.equal(sites.follow(1), 'OK');
   t.same(...sites.compared());
+});
+
+t.test(
+  'a standby that has missed a removal passes over the new owner of its address',
+  async (t) => {
+    const sites = new Sites(SEED, [1, 1], [1]);
+    const { source, standby } = sites;
+    const [first, second] = source.nodes;
+    sites.write(...KEYS);
+    sites.follow();
+    t.same(...sites.compared());
+    standby.nodes[0].crash('kill');
+    t.equal(source.move(0, 1, '0-8191'), 'OK');
+    source.must(second, 'CLUSTER', 'FORGET', source.call(first, 'CLUSTER', 'MYID'));
+    source.pass(70_000);
+    loseVolume(first);
+    first.restart();
+    source.pass(500);
+    source.groups[0].form('f'.repeat(32));
+    for (const [, key] of KEYS) source.must(first, 'SET', key, 'foreign');
+    source.must(second, 'SET', 'key:1', 'later');
+    standby.nodes[0].restart();
+    source.pass(10_000);
+    t.same(sites.connect(standby).call('MGET', 'key:1', 'key:2'), ['later', '2']);
+  },
+);
+
+t.test('a batch that takes long to reach a group of the standby gets longer locks', async (t) => {
+  const sites = new Sites(SEED, [1], [1, 1], [], ['--raft.election-timeout', '300']);
+  const [head, other] = sites.standby.nodes;
+  sites.follow();
+  sites.source.pass(2000);
+  sites.simulation.network.setBandwidth(head.machine.name, other.machine.name, 40);
+  sites.write(['SET', 'a', 'x'.repeat(20_000_000)]);
+  sites.source.pass(60_000);
+  t.equal(sites.connect(sites.standby).call('STRLEN', 'a'), 20_000_000);
 });
 
 t.test('a standby that has seen its source grow takes a new copy with other keys', async (t) => {

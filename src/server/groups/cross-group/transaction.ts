@@ -54,6 +54,12 @@ const BYTES_PER_TIMEOUT: number = 8 * 1024 * 1024;
 const FRESH_FOR_LOCKS = 0.1;
 const FRESH_FOR_DECISION = 0.5;
 
+interface LockTerms {
+  readonly elections: number;
+  readonly bytes?: number;
+  readonly letsExpire: boolean;
+}
+
 export interface Cluster {
   readonly table: CommandTable;
   readonly view: SlotView;
@@ -210,15 +216,16 @@ export class Transaction {
 
   /**
    * Locks all slots, and runs `check` in each group that has any. From their replies, `commands` makes the
-   * internal write that each group commits. The locks get at least so many election timeouts.
+   * internal write that each group commits. The locks get at least so many election timeouts, and on top of
+   * that the time to store so many bytes.
    */
   *exchange(
     check: Operation,
-    elections: number,
+    { elections, bytes = 0 }: Omit<LockTerms, 'letsExpire'>,
     commands: (replies: ReadonlyMap<string, Reply>) => Map<string, Word[]> | Result,
   ): Steps<Result> {
     const plan = this.plan({ operations: [{ ...check, isForAll: true, isCheck: true }] });
-    return yield* this.#lockFirst(plan, { elections, letsExpire: true }, (found) => {
+    return yield* this.#lockFirst(plan, { elections, bytes, letsExpire: true }, (found) => {
       const writes = commands(new Map([...found].map(([group, [reply = null]]) => [group, reply])));
       if ('kind' in writes) return writes;
       const parts = new Map<string, GroupPart>();
@@ -250,7 +257,7 @@ export class Transaction {
   /** Runs the checks of `plan` under exclusive locks, and commits the parts that their replies call for. */
   *#lockFirst(
     plan: Plan,
-    { elections, letsExpire }: { readonly elections: number; readonly letsExpire: boolean },
+    { elections, bytes = 0, letsExpire }: LockTerms,
     divide: (found: ReadonlyMap<string, readonly Reply[]>) => Division | Result,
   ): Steps<Result> {
     const { home, unserved } = plan;
@@ -258,7 +265,8 @@ export class Transaction {
     this.isOrdered = true;
     this.#lockTimeout = Math.min(Math.max(this.#lockTimeout, elections), MAX_LOCK_TIMEOUT);
     const attempt = this.#attempt({ home, hasWrites: true });
-    const timeout = this.#lockTimeout * this.#cluster.electionTimeout;
+    const extra = Math.floor(bytes / BYTES_PER_TIMEOUT);
+    const timeout = (this.#lockTimeout + extra) * this.#cluster.electionTimeout;
     const locking = ({ parts }: Division): Map<string, GroupPart> =>
       new Map(
         [...parts].map(([group, part]) => [

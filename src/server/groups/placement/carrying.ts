@@ -75,7 +75,7 @@ export function* carry(
       maxBytes,
     };
     const check = operation(cluster.table, 0, [carryRules.name, JSON.stringify(request)]);
-    const result = yield* transaction.exchange(check, elections, (found) =>
+    const result = yield* transaction.exchange(check, { elections }, (found) =>
       deliveries(placement, found),
     );
     if (result.kind === 'again' && attempt < MAX_ATTEMPTS) continue;

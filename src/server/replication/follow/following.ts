@@ -58,6 +58,7 @@ export class Following implements LocalFollowing {
   #hasRoom: (() => boolean) | null = null;
   /** Links that have failed since the last REPLICAOF: each makes the next go to another address. */
   #failures = 0;
+  #failuresWhenUp = 0;
   #halt: string | null = null;
   /** The problems that were logged since a link last worked. */
   readonly #told: Set<string> = new Set();
@@ -198,6 +199,7 @@ export class Following implements LocalFollowing {
       this.#retry = { attempt: state.attempt, at: now, pause: RETRY_MS };
       this.problem = '';
       this.#failures = 0;
+      this.#failuresWhenUp = 0;
       this.#coverage = undefined;
     }
     if (link === null) {
@@ -211,6 +213,7 @@ export class Following implements LocalFollowing {
         { coverage: this.#coverage, ...state },
         { host, port },
       );
+      this.#link.isLastResort = this.#failures - this.#failuresWhenUp >= addresses.length;
       return;
     }
     link.look(state);
@@ -219,6 +222,7 @@ export class Following implements LocalFollowing {
         this.#host.logger.notice(`The link to the source ${sourceName(link.address)} is up`);
       this.problem = '';
       this.upAt = now;
+      this.#failuresWhenUp = this.#failures;
       if (replica.keyspace.level < FOURTH_LEVEL) this.#coverage = link.coverage;
     }
     if (link.failure === null || !link.isIdle) return;

@@ -65,6 +65,8 @@ export class SourceLink implements SourceEvents {
   shortage = '';
   /** The source has turned out to be a node of this cluster. */
   isLoop = false;
+  /** Set by its owner if all addresses of the source have failed. */
+  isLastResort = false;
   /** Null unless the source's file was refused for lack of disk space. */
   noRoom: NoRoom | null = null;
   readonly space: SyncSpace;
@@ -191,7 +193,7 @@ export class SourceLink implements SourceEvents {
     this.sourceKind = told.length === 0 ? 'redis' : isLone ? 'lone-balsa' : 'balsa-cluster';
     const members = standIns(
       this.#state,
-      { address: this.address, remote: this.#socket.remote },
+      { address: this.address, remote: this.#socket.remote, isLastResort: this.isLastResort },
       told,
       offer,
     );

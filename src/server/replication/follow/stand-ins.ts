@@ -26,13 +26,20 @@ export function addressesOf(state: FollowState): readonly Address[] {
   return [state, ...parsed(others)];
 }
 
+interface Contact {
+  readonly address: Address;
+  readonly remote: Address;
+  /** All known addresses have failed since a link last worked. */
+  readonly isLastResort: boolean;
+}
+
 /**
  * The members to remember, of those that the server at `address` has `told`. Throws if that server stands
  * in and is of another group.
  */
 export function standIns(
   state: FollowState,
-  { address, remote }: { readonly address: Address; readonly remote: Address },
+  { address, remote, isLastResort }: Contact,
   told: readonly string[],
   coverage?: Coverage,
 ): readonly string[] {
@@ -43,12 +50,9 @@ export function standIns(
   if (name === sourceName(state)) {
     const { members: last = [] } = state;
     // The node has left its cluster, and the address is reused. A restore has the old members' addresses.
-    if (
-      known !== null &&
-      !isOfCluster &&
-      last.length > 0 &&
-      !last.some((one) => one === name || members.includes(one))
-    )
+    const hasItsPlace = last.some((one) => one === name || members.includes(one));
+    const mayBeElsewhere = !isLastResort && last.some((one) => one !== name);
+    if (known !== null && !isOfCluster && last.length > 0 && (!hasItsPlace || mayBeElsewhere))
       throw new SourceError(
         'it is in another cluster now. To follow that, send REPLICAOF NO ONE first',
       );

@@ -21,6 +21,7 @@ import { type Standing, standingOf } from './standing.ts';
 /** In ms: before a batch is tried again, and the most that the slots are left to readers between two. */
 const RETRY_DELAY = 500;
 const MAX_REST = 20;
+const MAX_SLOWNESS = 8;
 /** Steps are added to a batch until it has so much. */
 const BATCH_BYTES: number = 2 * 1024 * 1024;
 
@@ -96,7 +97,8 @@ export class AllLogs implements StepSink {
     if (this.#batch !== null) this.#commit(this.#batch);
   }
 
-  #commit(batch: Batch): void {
+  /** `slowness` doubles with each failure, so that a large batch also gets through on a slow link or disk. */
+  #commit(batch: Batch, slowness = 1): void {
     const { groups, world } = this.#host;
     const startedAt = this.#host.now();
     const finished = (reply: Reply): void => {
@@ -108,7 +110,9 @@ export class AllLogs implements StepSink {
       this.#replica.turns.request();
       if (this.#end !== null) this.#ended(this.#end);
       else if (followState(this.#replica.keyspace)?.batch !== batch.id)
-        this.#timer = world.timers.after(RETRY_DELAY, () => this.#commit(batch));
+        this.#timer = world.timers.after(RETRY_DELAY, () =>
+          this.#commit(batch, Math.min(2 * slowness, MAX_SLOWNESS)),
+        );
       else {
         this.#known = { ...this.#known, batch: batch.id };
         this.#queue.splice(0, batch.count);
@@ -116,10 +120,13 @@ export class AllLogs implements StepSink {
         this.#timer = world.timers.after(Math.min(rest, MAX_REST), () => this.#next());
       }
     };
-    groups.crossGroup.transact((transaction) => this.#attempt(transaction, batch), finished);
+    groups.crossGroup.transact(
+      (transaction) => this.#attempt(transaction, batch, slowness),
+      finished,
+    );
   }
 
-  *#attempt(transaction: Transaction, batch: Batch): Steps<Result> {
+  *#attempt(transaction: Transaction, batch: Batch, slowness: number): Steps<Result> {
     if (this.#isClosed) return NOTHING;
     const { table, groups } = this.#host;
     const [{ step, bytes }] = batch.steps as [Proposed];
@@ -129,7 +136,8 @@ export class AllLogs implements StepSink {
     const db = followState(this.#replica.keyspace)?.position?.db ?? 0;
     const division = new Division(groups.crossGroup.view, items, db);
     const divide: Divide = (found) => this.#divide(batch, division, found);
-    return yield* exchange(this.#host, transaction, division.jointKeys, divide);
+    const size = batch.steps.reduce((sum, one) => sum + (one.bytes?.length ?? 0), 0);
+    return yield* exchange(this.#host, transaction, division.jointKeys, divide, slowness * size);
   }
 
   #divide(

@@ -35,16 +35,17 @@ export function refusal(why: string): Result {
 
 /**
  * Locks all slots, reads each group's state and `keys`, and commits the shares that `divide` makes of
- * that.
+ * that. The locks last long enough to store `bytes`.
  */
 export function exchange(
   { table }: FollowHost,
   transaction: Transaction,
   keys: readonly KeyName[],
   divide: Divide,
+  bytes = 0,
 ): Steps<Result> {
   const check = operation(table, 0, [FOLLOW_CHECK, JSON.stringify(keys)]);
-  return transaction.exchange(check, LOCK_TIMEOUT, (replies) => {
+  return transaction.exchange(check, { elections: LOCK_TIMEOUT, bytes }, (replies) => {
     const groups = new Map<string, Checked>();
     for (const [group, reply] of replies) {
       const [text, values] = listIn(reply);
