@@ -44,7 +44,8 @@ class Tallies extends Spread {
     if (Number(result.value) < before)
       this.fail(`${total} has fallen from ${before} to ${result.value}`);
     this.#acknowledged = Math.max(this.#acknowledged, Number(result.value));
-    if (automaticRules(result.node.group?.slots?.state.placement).length === 0) return;
+    const rules = automaticRules(result.node.group?.slots?.state.placement);
+    if (!rules.some(({ prefix }) => this.#prefix.startsWith(prefix))) return;
     this.run.count('commands under automatic rules');
     if (random.chance(0.1)) await this.#checkCache(connection, random);
   }
