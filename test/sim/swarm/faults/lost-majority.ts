@@ -80,6 +80,8 @@ export const lostMajority: Feature = {
     node.isForeign = false;
     node.onReplica(node.replica);
     const { slots, isImporting } = node.replica.keyspace;
+    // After a restart it replays the same history again.
+    node.group.isNews(node.replica.keyspace);
     Object.assign(node.group, { slots, lastSlots: slots ?? group.lastSlots, isImporting });
     const live = fleet.groups.find((other) => other !== node.group && other.slots)?.leader;
     if (live !== undefined) await admin(run, ['cluster', 'create', live.at, node.at]);
