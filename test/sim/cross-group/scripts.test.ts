@@ -167,3 +167,24 @@ t.test('at feature level 3, a script that adds up numbers still takes few runs',
   old.call('MSET', ...IDS.flatMap((id) => [id, 2]));
   t.equal(old.call('EVAL', sum('ARGV', "redis.call('GET', k)"), 0, ...IDS), 2 * COUNT);
 });
+
+t.test('a script does not wait out a lost group that only its prefetch needs', async (t) => {
+  const three = threeGroups(1, [1, 1, 1]);
+  const { simulation } = three.s;
+  const near = three.connect();
+  const links = IDS.slice(0, 20).map((id, i) => `link:${id}:{${'bc'[i % 2]}}`);
+  near.call('MSET', 'b', 1, 'c', 2, ...links.flatMap((link, i) => [link, links[i + 1] ?? '']));
+  three.s.leader(2).crash('power');
+  simulation.run(1000);
+  const follow =
+    "local k, n = ARGV[1], 0 while k ~= '' do k, n = redis.call('GET', k), n + 1 end return n";
+  for (const [expected, script, ...args] of [
+    // The last argument is not used as a key, but looks like the next one.
+    [3, sum('{ARGV[1], ARGV[2]}', "redis.call('GET', k)"), 'c', 'b', 'a'],
+    [links.length, follow, links[0]],
+  ]) {
+    const start = simulation.now;
+    t.equal(near.call('EVAL', script, 0, ...args), expected);
+    t.ok(simulation.now - start < 1500, `${simulation.now - start} ms`);
+  }
+});

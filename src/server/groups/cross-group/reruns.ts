@@ -74,8 +74,13 @@ export class Reruns {
     return AGAIN;
   }
 
+  get hasPrefetched(): boolean {
+    return this.#prefetched.hasPrefix || this.#prefetched.keys.length > 0;
+  }
+
   /** Gives up the latest prefetch, which must not make a script fail. Returns whether there was one. */
   dropPrefetched(): boolean {
+    const { hasPrefetched } = this;
     const { keys, hasPrefix } = this.#prefetched;
     this.#prefetched = { keys: [], hasPrefix: false };
     for (const key of keys) this.#needs.keys.delete(nameOf(key));
@@ -85,7 +90,7 @@ export class Reruns {
       this.#fetched = null;
       this.#untilPrefix = this.count;
     }
-    return hasPrefix || keys.length > 0;
+    return hasPrefetched;
   }
 
   /** A script that goes on to a sibling of a fetched prefix is likely to need the other siblings too. */
@@ -103,9 +108,14 @@ export class Reruns {
 
   /** Asks for all keys with the prefix, if that costs no more than the reruns so far. */
   *#fetchPrefix(db: number, prefix: string): Steps<void> {
+    const groups = holdersOf(this.#groups.view);
+    // The scan may rightly take long, so only a ping can tell in time that a group is down.
+    const ping = { ...OWN_READ, answerTimeout: this.#groups.electionTimeout };
+    const pings = yield* readEach(groups.map((group) => ({ group, part: ping })));
+    if (pings.some(({ status }) => status !== 'ok')) return;
     const maxNames = Math.min(this.count * NAMES_PER_RERUN, MAX_SCANNED_NAMES);
     const part = { ...OWN_READ, steps: [{ db, words: [prefixSize.name, prefix, `${maxNames}`] }] };
-    const answers = yield* readEach(holdersOf(this.#groups.view).map((group) => ({ group, part })));
+    const answers = yield* readEach(groups.map((group) => ({ group, part })));
     let bytes = 0;
     for (const { replies } of answers)
       bytes += typeof replies[0] === 'number' ? replies[0] : Number.POSITIVE_INFINITY;

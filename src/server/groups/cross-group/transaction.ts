@@ -134,7 +134,11 @@ export class Transaction {
   *#ping(groups: readonly string[], elections: number): Steps<GroupAnswer | null> {
     const silent = this.#silent(groups, elections);
     if (silent.length === 0) return null;
-    const answers = yield* readEach(silent.map((group) => ({ group, part: OWN_READ })));
+    // The script may not need a silent group at all, so it would rather go on without its prefetch.
+    const part = this.#reruns?.hasPrefetched
+      ? { ...OWN_READ, answerTimeout: this.#cluster.electionTimeout }
+      : OWN_READ;
+    const answers = yield* readEach(silent.map((group) => ({ group, part })));
     const named = answers.map((answer, i) => ({ ...answer, pinged: silent[i] }));
     return named.find(({ status }) => status !== 'ok') ?? null;
   }
