@@ -1,6 +1,7 @@
 import type { Prng } from '../../../../../src/base/prng.ts';
 import { slotOfKey } from '../../../../../src/slots/key-slot.ts';
 import { automaticRules } from '../../../../../src/slots/placement.ts';
+import type { SlotView } from '../../../../../src/slots/slot-view.ts';
 import { Connection, type Words } from '../../connection.ts';
 import { inTime } from '../standalone.ts';
 import { hasSucceeded, optionsFor, Spread, spreadFeature } from './spread.ts';
@@ -44,10 +45,14 @@ class Tallies extends Spread {
     if (Number(result.value) < before)
       this.fail(`${total} has fallen from ${before} to ${result.value}`);
     this.#acknowledged = Math.max(this.#acknowledged, Number(result.value));
-    const rules = automaticRules(result.node.group?.slots?.state.placement);
-    if (!rules.some(({ prefix }) => this.#prefix.startsWith(prefix))) return;
+    if (!this.#hasRule(result.node.group?.slots)) return;
     this.run.count('commands under automatic rules');
     if (random.chance(0.1)) await this.#checkCache(connection, random);
+  }
+
+  #hasRule(slots: SlotView | null | undefined): boolean {
+    const rules = automaticRules(slots?.state.placement);
+    return rules.some(({ prefix }) => this.#prefix.startsWith(prefix));
   }
 
   /** A client of any group's main port hears that a key has changed, unless its connection ends. */
@@ -65,9 +70,12 @@ class Tallies extends Spread {
     const tracking = ['CLIENT', 'TRACKING', 'ON', ...(random.chance(0.5) ? ['BCAST'] : [])];
     while (slotOfKey(`${this.#twin}`) !== slotOfKey(key)) this.#twin++;
     const read = random.chance(0.5) ? ['GET', key] : ['MGET', key, `${this.#twin}`];
-    const results = await reader.send([['HELLO', '3'], tracking, read]);
-    const [{ node }] = results;
-    if (results.every(hasSucceeded) && hasSucceeded(await writer.call('SET', key, '1'))) {
+    const setup = await reader.send([['HELLO', '3'], tracking]);
+    const [{ node }] = setup;
+    // A node that has not heard of the rule rightly redirects a client that tracks keys.
+    const isReady = setup.every(hasSucceeded) && this.#hasRule(node.replica?.keyspace.slots);
+    const hasRead = isReady && reader.isOpen && hasSucceeded(await reader.call(...read));
+    if (hasRead && hasSucceeded(await writer.call('SET', key, '1'))) {
       const isSettled = () => !isCached || !reader.isOpen || !node.isVoter;
       if (!(await inTime(this.run, isSettled))) await reader.call('PING');
       if (!isSettled()) this.fail(`${key} stays in a cache at ${node.name} (${tracking})`);
