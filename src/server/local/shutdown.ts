@@ -32,8 +32,8 @@ interface ShutdownHost extends Shared {
 }
 
 /**
- * Graceful stop: leadership goes to a follower in the preferred zone or else the most advanced one, clients get
- * the replies of what is committed, the log is flushed. Whatever takes longer than `shutdown-timeout` is
+ * Graceful stop: leadership goes to a follower in the preferred zone or else the most advanced one, clients
+ * get the replies of what is committed, the log is flushed. Whatever takes longer than `shutdown-timeout` is
  * cut short.
  */
 export class Shutdown {

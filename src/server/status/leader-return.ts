@@ -8,8 +8,9 @@ import type { PeerQuestions } from './peer-questions.ts';
 import type { Answer, Question } from './questions.ts';
 import type { StatusSource } from './source.ts';
 
-/** Milliseconds between two questions to a voter. A leader in the preferred zone only looks for a successor. */
+/** Milliseconds between two questions to a voter. */
 const POLL_INTERVAL = 1000;
+/** The same for a leader in the preferred zone, which only looks for a successor. */
 const HOME_POLL_INTERVAL = 5000;
 /** Milliseconds for which a member must be fit before it gets leadership. Each attempt doubles them. */
 const FIRST_PROBATION = 5000;
