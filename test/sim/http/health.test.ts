@@ -84,6 +84,15 @@ const CAUSES: readonly Cause[] = [
     code: 'following',
     reply: 'READONLY',
     exit: 0,
+    provoke(s, node) {
+      const source = s.start(1);
+      source.form();
+      s.must(node, 'REPLICAOF', source.leader().address.host, 6379);
+    },
+  },
+  {
+    code: 'copy-behind',
+    reply: 'READONLY',
     provoke: (s, node) => s.must(node, 'REPLICAOF', s.simulation.machine('redis').address, 6379),
   },
   {
