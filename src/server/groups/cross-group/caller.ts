@@ -1,3 +1,4 @@
+import { LIMITS } from '../../../base/limits.ts';
 import { Malformed, readPeerJson } from '../../../base/peer-json/read.ts';
 import { fanOut } from '../../../client/fan-out.ts';
 import type { DataCommand } from '../../../commands/command.ts';
@@ -25,8 +26,8 @@ import { Contacts } from './contacts.ts';
 import { ANY_INDEX } from './read-round.ts';
 import { type GroupAnswer, type GroupPart, OWN_READ, type Steps, type Word } from './work.ts';
 
-/** Ids in one entry that forgets decisions. */
-const MAX_FORGOTTEN = 1000;
+/** The share of a group's room for decisions that may wait at this node to be forgotten in one entry. */
+const FORGOTTEN_SHARE = 0.01;
 const SENT: GroupAnswer = { status: 'ok', replies: [] };
 
 export const LEVEL_TOO_LOW: ErrorReply = new ErrorReply(
@@ -108,7 +109,7 @@ export class Caller {
     if (call.kind === 'forget') {
       const ids = this.#forgotten.get(group) ?? [];
       this.#forgotten.set(group, ids);
-      if (ids.push(call.id) >= MAX_FORGOTTEN) this.#forget(group);
+      if (ids.push(call.id) >= FORGOTTEN_SHARE * LIMITS.decisions) this.#forget(group);
       done(SENT);
       return;
     }
