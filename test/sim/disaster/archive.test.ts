@@ -220,3 +220,27 @@ t.test('the address of a removed node may come to have another cluster', async (
   t.same([tool.bases.length, Number(tool.restored().database(0).peek('a'))], [1, 2]);
   t.same(sites.connect(sites.standby).call('MGET', 'a', 'b'), ['2', '2']);
 });
+
+t.test('an archive takes another cluster only once that has most of the addresses', async (t) => {
+  const { source, pass, archive } = start([3]);
+  const [first, second, third] = source.nodes;
+  const tool = await archive('all', first);
+  const wipe = (node) => {
+    node.crash('kill');
+    node.machine.disk.erase();
+    node.restart();
+    source.pass(500);
+  };
+  for (const node of [second, third]) node.crash('kill');
+  wipe(first);
+  source.must(first, 'RAFT.CLUSTER', 'INIT');
+  source.must(first, 'SET', 'a', 7);
+  await pass(8000);
+  t.match(tool.lines.join(), 'is not in the cluster');
+  t.same([tool.bases.length, tool.restored().size], [1, 3]);
+  second.restart();
+  wipe(second);
+  source.must(second, 'RAFT.CLUSTER', 'JOIN', addressOf(first));
+  await pass(8000);
+  t.same([tool.bases.length, tool.restored().size], [2, 1]);
+});

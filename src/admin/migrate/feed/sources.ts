@@ -57,8 +57,9 @@ export class Sources {
     const isOther =
       known !== null && (coverage === undefined ? !isGiven : !areOfOneCluster(known, coverage));
     if (isOther) {
-      const hasItsPlace =
-        known.members.length === 0 || known.members.some((one) => told.includes(one));
+      // Unless most of its addresses are taken, the cluster may only be down for a moment.
+      const taken = known.members.filter((one) => told.includes(one));
+      const hasItsPlace = known.members.length === 0 || 2 * taken.length > known.members.length;
       if (!(isGiven && hasItsPlace && this.hasAnswered && this.haveAllFailed))
         throw new SourceError(
           `it is not in ${clusterName(known)}, which was followed so far. To archive it, use another folder or --new-base`,
