@@ -7,6 +7,7 @@ import { keysOfCommand } from '../../commands/slots/keys-of.ts';
 import { EMPTY_BYTES } from '../../keyspace/state.ts';
 import type { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
+import { MEMORY_FULL } from '../errors.ts';
 import { Evictor } from '../eviction/evictor.ts';
 import { evictionOrder } from '../eviction/victims.ts';
 import { heapForData, MemoryGuard } from '../memory-guard.ts';
@@ -167,6 +168,15 @@ export class NodeFacts implements GateFacts {
 
   get growthRefusal(): ErrorReply | null {
     return this.memory.refusal ?? this.#server.node.replica?.space.growthRefusal ?? null;
+  }
+
+  /**
+   * The same for a source's writes. As on a replica of Redis, `maxmemory` does not count: what frees memory
+   * may be next in the stream.
+   */
+  get sourceRefusal(): ErrorReply | null {
+    if (this.memory.isExhausted) return MEMORY_FULL;
+    return this.#server.node.replica?.space.growthRefusal ?? null;
   }
 
   /** New entries are refused: see {@link LogSpace}. */

@@ -23,7 +23,7 @@ import { type GateFacts, logRefusalOf } from './gates.ts';
 export interface WritesHost {
   readonly table: CommandTable;
   readonly settings: Settings;
-  readonly facts: GateFacts;
+  readonly facts: GateFacts & { readonly sourceRefusal: ErrorReply | null };
   readonly groups: Groups;
   readonly access: { restricts(pending: PendingReply): boolean };
   readonly statistics: { readonly observer: Observer };
@@ -127,7 +127,7 @@ export class Writes {
   #restrict({ keyspace }: Replica, pending: PendingReply, entry: Entry): Entry {
     const { access, facts, table } = this.#host;
     const user = access.restricts(pending) ? pending.user : '';
-    const isShort = facts.growthRefusal !== null;
+    const isShort = (keyspace.isFollowing ? facts.sourceRefusal : facts.growthRefusal) !== null;
     if (user === '' && !isShort) return entry;
     if (keyspace.level === FIRST_LEVEL) {
       const asUser = user === '' ? entry : wrapped(table, entry, AS_USER, user);

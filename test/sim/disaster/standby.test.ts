@@ -296,6 +296,18 @@ t.test('a standby that has seen its source grow takes a new copy with other keys
   t.equal(sites.info().source_sync_full, '1');
 });
 
+t.test(
+  'a standby of several groups ignores maxmemory, as one of a single group does',
+  async (t) => {
+    const sites = new Sites(SEED, [1], [1, 1], [], ['--maxmemory', '1']);
+    sites.write(...KEYS);
+    sites.follow();
+    t.same(...sites.compared());
+    sites.write(['MSET', 'a', 1, 'b', 2]);
+    t.same(...sites.compared());
+  },
+);
+
 const OLD = ['--raft.max-feature-level', '3'];
 for (const [name, ...options] of [
   ['source', OLD, []],

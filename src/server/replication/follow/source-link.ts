@@ -22,7 +22,6 @@ import { NoRoom, SyncSpace } from '../../../replica/space/sync-space.ts';
 import type { Args } from '../../../resp/args.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import type { Address, Socket } from '../../../world/world.ts';
-import { MEMORY_FULL } from '../../errors.ts';
 import { monitoredWords } from '../../observe/monitors.ts';
 import { feedIds } from '../cluster/cursor.ts';
 import type { SourceKind } from '../failover/rules.ts';
@@ -416,9 +415,7 @@ export class SourceLink implements SourceEvents {
     }
     // A load begins by freeing the memory of the old dataset.
     const needsMemory = this.#sync === null || this.#replica.keyspace.isImporting;
-    // As on a replica of Redis, maxmemory does not count: what frees memory may be next in the stream.
-    const refusal = this.#host.facts.memory.isExhausted ? MEMORY_FULL : space.growthRefusal;
-    this.shortage = needsMemory ? (refusal?.text ?? '') : '';
+    this.shortage = needsMemory ? (this.#host.facts.sourceRefusal?.text ?? '') : '';
     if (this.shortage !== '') return;
     if (this.#sync === null ? this.#forward(this.#cutter) : this.#load(this.#sync))
       this.#schedule();
