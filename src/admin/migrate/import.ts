@@ -15,12 +15,13 @@ import {
   AdminError,
   type AdminTools,
   DONE,
+  folderOf,
   LookError,
   UsageError,
 } from '../tools.ts';
-import { baseFor } from './archive/bases.ts';
+import { baseFor, MANIFEST } from './archive/bases.ts';
 import { type Completeness, checkCompleteness, completenessOf } from './archive/completeness.ts';
-import { chooseParts, type Part } from './archive/origin.ts';
+import { chooseParts, MARK, type Part } from './archive/origin.ts';
 import { checkSpan, untilOption } from './archive/point-in-time.ts';
 import { wholeDatasets } from './datasets.ts';
 import { groupsWithoutSlots, type Layout, readLayout } from './layout.ts';
@@ -137,7 +138,9 @@ function partsOf(
   const { files } = tools.world;
   const parts = wholeDatasets(files, words).map((path) => {
     const base = baseFor(files, path, until);
-    const part = { path, base: base?.path ?? path };
+    // The manifest of an archive's base gets the same checks as its folder.
+    const isOfBase = path.endsWith(`/${MANIFEST}`) && files.exists(`${folderOf(path)}/${MARK}`);
+    const part = { path, base: base?.path ?? (isOfBase ? folderOf(path) : path) };
     return { ...part, nextBase: base?.next ?? null, completeness: completenessOf(files, part) };
   });
   return chooseParts(files, parts, {

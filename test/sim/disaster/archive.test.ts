@@ -1,7 +1,7 @@
 /** Archives of a whole cluster and of single groups, and what `import` makes of them. */
 import t from 'tap';
 import { runAdmin } from '../../../src/admin/cli.ts';
-import { baseName, WRITES } from '../../../src/admin/migrate/archive/bases.ts';
+import { baseName, MANIFEST, WRITES } from '../../../src/admin/migrate/archive/bases.ts';
 import { ORIGIN } from '../../../src/admin/migrate/archive/origin.ts';
 import { SEED } from '../../support/seed.ts';
 import { contentOf } from '../feed/sim-replica.ts';
@@ -115,6 +115,7 @@ t.test('import refuses an archive whose writes were cut short', async (t) => {
     await restore('all'),
     new RegExp(`^1 .*incr.aof has only ${size} of the .*--allow-partial`),
   );
+  t.match(await restore(`${path}/${MANIFEST}`), /^1 .*has only/);
   t.match(await restore('all', '--until', `${time}`), /^0 all: 3 keys loaded/);
   t.match(await restore('all', '--allow-partial'), /^0 .*WARNING.*has only.*4 keys loaded/s);
   machine.world.files.remove(`${path}/${ORIGIN}`);
@@ -243,4 +244,16 @@ t.test('an archive takes another cluster only once that has most of the addresse
   source.must(second, 'RAFT.CLUSTER', 'JOIN', addressOf(first));
   await pass(8000);
   t.same([tool.bases.length, tool.restored().size], [2, 1]);
+});
+
+t.test('import is wary of a base from release 0.3, which names no slots', async (t) => {
+  const { sites, source, machine, archive, restore } = start([1, 1]);
+  const old = await archive('old', source.nodes[1], { scope: 'group' });
+  old.kill();
+  machine.world.files.remove(`${old.bases[0].path}/${ORIGIN}`);
+  sites.write(['DEL', 'a']);
+  await archive('all', source.nodes[0]);
+  t.match(await restore('old'), /^0 .*WARNING.*has not recorded the slots of old.*1 key loaded/s);
+  t.match(await restore('all', 'old'), /^1 .*old is from release 0.3.*--allow-mixed/);
+  t.match(await restore('all', 'old', '--allow-mixed'), /^0 .*3 keys loaded/s);
 });

@@ -87,20 +87,30 @@ export function chooseParts<P extends Part>(
     const slots = origin?.history.findLast(({ time }) => time <= until)?.slots;
     return origin === null ? [] : [{ ...origin, part, slots }];
   });
+  if (allowsMixed) return parts;
+  const markOf = ({ base }: Part): readonly string[] =>
+    MARK_LINE.exec(readText(files, `${base}/${MARK}`)) ?? [];
   const [first] = known;
-  if (first === undefined || allowsMixed) return parts;
-  const foreign = known.find((one) => !areOfOneCluster(one, first));
-  if (foreign !== undefined)
+  const foreign = known.find((one) => !areOfOneCluster(one, first ?? one));
+  if (first !== undefined && foreign !== undefined)
     throw new AdminError(
       `${foreign.part.path} is of ${clusterName(foreign)}, and ${first.part.path} of ${clusterName(first)}. ` +
         'Leave one out, or merge them with --allow-mixed',
     );
-  const lastTime = ({ base }: Part): number =>
-    Number(MARK_LINE.exec(readText(files, `${base}/${MARK}`))?.[3] ?? 0);
+  const lastTime = (part: Part): number => Number(markOf(part)[3] ?? 0);
+  // Only a balsa tells its times.
+  const unnamed = parts.filter(
+    (part) => markOf(part)[4] === 'source' && !known.some((one) => one.part === part),
+  );
   const [whole] = known
     .filter(({ scope, slots }) => scope === 'cluster' && slots !== undefined)
     .sort((a, b) => lastTime(b.part) - lastTime(a.part));
   if (whole !== undefined) {
+    if (unnamed[0] !== undefined)
+      throw new AdminError(
+        `${whole.part.path} has all groups of its cluster, and ${unnamed[0].path} is from release 0.3, so it may ` +
+          'bring back older values of their keys. Leave it out, or merge them with --allow-mixed',
+      );
     const surplus = known.filter((one) => one !== whole).map(({ part }) => part);
     const end = lastTime(whole.part);
     const later = surplus.find((part) => Math.min(until, lastTime(part)) > end + SAME_END_SECONDS);
@@ -112,6 +122,14 @@ export function chooseParts<P extends Part>(
       warn(`${path} is not needed, because ${whole.part.path} has all groups`);
     return parts.filter((part) => !surplus.includes(part));
   }
+  const early = known.filter(({ scope, slots }) => scope === 'group' && slots === undefined);
+  const unsure = [...unnamed, ...early.map(({ part }) => part)].map(({ path }) => path);
+  if (unsure.length > 0 && !allowsPartial)
+    warn(
+      `release 0.3 has not recorded the slots of ${unsure.join(', ')}. If the source was sharded, check that ` +
+        'the archives of all its groups are given',
+    );
+  if (first === undefined) return parts;
   if (known.length > 1)
     warn('archives of single groups may have parts of transactions across groups');
   const lacking = without(ALL_SLOTS, normalized(known.flatMap(({ slots = ALL_SLOTS }) => slots)));
