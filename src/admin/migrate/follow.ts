@@ -55,7 +55,12 @@ export const followCommand: AdminCommand = {
       login,
       new Sources(addresses, sink instanceof Archive ? sink.origin : null),
       sink,
-    );
+    ).catch((error: Error & { code?: string }) => {
+      if (error.code !== 'ENOSPC' || !(sink instanceof Archive)) throw error;
+      throw new AdminError(
+        `the disk of ${options.values.get('archive')} is full. Make room, and start again: the archive continues`,
+      );
+    });
   },
 };
 
@@ -118,8 +123,15 @@ export async function follow(
     };
     const { error, link } = await new Promise<{ error: unknown; link: FeedLink }>((resolve) => {
       const link: FeedLink = new FeedLink(login, address, sink, {
-        met: (coverage, members, remote) =>
-          sink.meets?.(coverage, sources.met(coverage, members, remote)),
+        met: (coverage, members, remote) => {
+          sink.meets?.(coverage, sources.met(coverage, members, remote));
+          const isOldBalsa = coverage === undefined && members.length > 0;
+          if (isOldBalsa && sink.scope === 'same' && sink.position === null)
+            tools.error(
+              `balsa-admin: WARNING: ${name} runs an earlier release. If it is sharded, this archive has only its ` +
+                'group, and each of the others needs one too',
+            );
+        },
         began,
         ended: (error) => resolve({ error, link }),
       });

@@ -19,6 +19,8 @@ export interface Coverage {
   readonly clusters?: readonly (readonly [group: string, cluster: string])[] | undefined;
   /** If the source is a standby: the groups of its own source. */
   readonly follows?: readonly string[] | undefined;
+  /** Only in a standby's state: it has asked for no more than this group. */
+  readonly isChosen?: true | undefined;
   /** Where the source has been reached, as it sees that itself. */
   readonly address?: string;
 }

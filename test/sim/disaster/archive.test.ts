@@ -3,6 +3,7 @@ import t from 'tap';
 import { runAdmin } from '../../../src/admin/cli.ts';
 import { baseName, MANIFEST, WRITES } from '../../../src/admin/migrate/archive/bases.ts';
 import { ORIGIN } from '../../../src/admin/migrate/archive/origin.ts';
+import { ErrorReply } from '../../../src/resp/reply.ts';
 import { SEED } from '../../support/seed.ts';
 import { contentOf } from '../feed/sim-replica.ts';
 import { addressOf } from '../groups/sharded-cluster.ts';
@@ -256,4 +257,37 @@ t.test('import is wary of a base from release 0.3, which names no slots', async 
   t.match(await restore('old'), /^0 .*WARNING.*has not recorded the slots of old.*1 key loaded/s);
   t.match(await restore('all', 'old'), /^1 .*old is from release 0.3.*--allow-mixed/);
   t.match(await restore('all', 'old', '--allow-mixed'), /^0 .*3 keys loaded/s);
+});
+
+t.test('copies of a source on release 0.3 keep to their group when it is upgraded', async (t) => {
+  const { sites, source, pass, archive } = start([1, 1]);
+  const [first, second] = source.nodes;
+  const { replicas } = first.server.replication;
+  replicas.coverage = () => new ErrorReply('ERR Unrecognized REPLCONF option: scope');
+  const tool = await archive('old', first);
+  t.match(tool.lines.join(), 'runs an earlier release');
+  sites.follow(0, first.address);
+  await pass(2000);
+  Reflect.deleteProperty(replicas, 'coverage');
+  // To a feed of all groups, one that is down is as bad as one that is not upgraded.
+  second.crash('kill');
+  for (const value of [7, 8]) {
+    source.must(first, 'CLIENT', 'KILL', 'TYPE', 'replica');
+    source.must(first, 'SET', 'b', value);
+    await pass(3000);
+    t.equal(sites.connect(sites.standby).call('GET', 'b'), `${value}`);
+    t.equal(Number(tool.restored().database(0).peek('b')), value);
+  }
+  second.restart();
+  await pass(2000);
+  t.equal(sites.follow(0, first.address), 'OK');
+  t.same(...sites.compared());
+});
+
+t.test('an archive gives up half a base when its disk is full', async (t) => {
+  const { sites, source, machine, archive } = start([1]);
+  sites.write(['EVAL', "for i = 1, 30000 do redis.call('SET', i, redis.sha1hex(i)) end", 0]);
+  machine.disk.limitSpace(500_000);
+  t.has((await archive('all', source.nodes[0])).failure, { code: 'ENOSPC' });
+  t.equal(machine.world.files.open('all/temp-base.rdb', { create: false }).size(), 0);
 });

@@ -86,6 +86,9 @@ export class Archive implements Sink {
   meets(coverage: Coverage | undefined, members: readonly string[]): void {
     this.#offer = coverage && { ...coverage, members };
     if (coverage?.scope === 'cluster') this.scope = 'cluster';
+    // With a source on release 0.3 it keeps to one group, since the others may be upgraded much later.
+    if (coverage === undefined && this.scope === 'cluster' && this.origin?.scope !== 'cluster')
+      this.scope = 'same';
     if (coverage?.scope !== 'group' || this.scope === 'group') return;
     if (this.origin?.scope === 'cluster')
       throw new AdminError(
@@ -117,7 +120,13 @@ export class Archive implements Sink {
   fileBytes(bytes: Buffer): void {
     const incoming = this.#incoming;
     if (incoming === null) return;
-    incoming.file.write([bytes], incoming.size);
+    try {
+      incoming.file.write([bytes], incoming.size);
+    } catch (error) {
+      // Half a base is of no use, and would keep the disk full.
+      incoming.file.truncate(0);
+      throw error;
+    }
     incoming.size += bytes.length;
   }
 

@@ -116,6 +116,8 @@ export class Leaders {
   #named(group: string, error: ErrorReply): ErrorReply {
     if (this.#host.groups.store.lastView?.group(group)?.status === 'forgotten')
       return new ErrorReply(`${GAP} group ${group} has been removed`);
+    if (error.text.includes('unknown subcommand'))
+      return new ErrorReply(`ERR group ${group} runs an earlier release. Upgrade its nodes`);
     return new ErrorReply(`${isGap(error) ? GAP : 'ERR'} group ${group}: ${reasonOf(error)}`);
   }
 }

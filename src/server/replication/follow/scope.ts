@@ -13,14 +13,19 @@ export function isOneOfSeveral({ slots }: Keyspace): boolean {
   return slots !== null && !slots.servesAll;
 }
 
-/** What has followed one group of a sharded source since release 0.3 goes on doing so. */
+/**
+ * What has followed one group with release 0.3 at either end goes on doing so until the next REPLICAOF, since
+ * the other groups may be upgraded much later.
+ */
 export function wantedScope(
   keyspace: Keyspace,
-  { generation, coverage }: FollowState,
+  { generation, coverage, members, head }: FollowState,
 ): WantedScope {
   if (keyspace.level < FOURTH_LEVEL || keyspace.slots?.state.external !== undefined) return 'group';
-  if (generation !== undefined || coverage?.scope === 'cluster') return 'cluster';
-  return isOneOfSeveral(keyspace) ? 'group' : 'same';
+  const hasOldSource = coverage === undefined ? members !== undefined : coverage.isChosen === true;
+  if (coverage?.scope === 'cluster' || (generation !== undefined && !hasOldSource))
+    return 'cluster';
+  return isOneOfSeveral(keyspace) && head === undefined ? 'group' : 'same';
 }
 
 /** Why following must halt before it deletes keys that no client has deleted; null: it would not. */

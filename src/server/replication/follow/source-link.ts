@@ -1,7 +1,7 @@
 import { AssertionError } from '../../../base/assert.ts';
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import type { Coverage } from '../../../commands/feed/local-replicas.ts';
+import type { Coverage, WantedScope } from '../../../commands/feed/local-replicas.ts';
 import type { FollowStep } from '../../../commands/follow/follow-entry.ts';
 import type { LocalFollowing } from '../../../commands/follow/local-following.ts';
 import type { SourceItem } from '../../../commands/follow/source-stream.ts';
@@ -69,6 +69,7 @@ export class SourceLink implements SourceEvents {
   /** Null unless the source's file was refused for lack of disk space. */
   noRoom: NoRoom | null = null;
   readonly space: SyncSpace;
+  readonly #wanted: WantedScope;
   readonly #host: FollowHost;
   readonly #replica: Replica;
   /** As it was when this connected. */
@@ -120,6 +121,7 @@ export class SourceLink implements SourceEvents {
       () => new SpoolFile(world.files, spoolPaths(host, replica).stream),
       (size) => this.space.takesStream(size),
     );
+    this.#wanted = wantedScope(replica.keyspace, state);
     const login = { user: settings.masteruser, password: settings.masterauth };
     const { replicaAnnounceIp, replicaAnnouncePort, tlsReplication, tlsPort } = settings;
     const port = replicaAnnouncePort || (tlsReplication && tlsPort) || host.address().port;
@@ -129,7 +131,7 @@ export class SourceLink implements SourceEvents {
         host: replicaAnnounceIp,
         port,
         position: state.position,
-        scope: wantedScope(replica.keyspace, state),
+        scope: this.#wanted,
       },
       this,
     );
@@ -208,12 +210,15 @@ export class SourceLink implements SourceEvents {
       groups: offer.groups.toSorted(),
       seized: offer.seized,
       clusters: offer.clusters,
+      isChosen: (offer.scope === 'group' && this.#wanted !== 'cluster') || undefined,
     };
     // Members of release 0.3 would not store it.
     const coverage = this.#replica.keyspace.level >= FOURTH_LEVEL ? this.coverage : undefined;
     const isStored =
       JSON.stringify(coverage) === JSON.stringify(followState(this.#replica.keyspace)?.coverage);
-    if (members.join() !== (this.#state.members ?? []).join() || !isStored)
+    // Even an empty list records that a balsa has answered, which the next scope depends on.
+    const stored = this.#state.members ?? (told.length > 0 && offer === undefined ? null : []);
+    if (members.join() !== stored?.join() || !isStored)
       this.#newMembers = { kind: 'members', members, coverage };
   }
 
