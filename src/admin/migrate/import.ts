@@ -21,7 +21,8 @@ import {
 } from '../tools.ts';
 import { baseFor, MANIFEST } from './archive/bases.ts';
 import { type Completeness, checkCompleteness, completenessOf } from './archive/completeness.ts';
-import { chooseParts, MARK, type Part } from './archive/origin.ts';
+import { MARK } from './archive/origin.ts';
+import { chooseParts, type Part } from './archive/parts.ts';
 import { checkSpan, untilOption } from './archive/point-in-time.ts';
 import { wholeDatasets } from './datasets.ts';
 import { groupsWithoutSlots, type Layout, readLayout } from './layout.ts';

@@ -3,7 +3,8 @@ import type { Span } from '../../../redis-files/import.ts';
 import type { Files } from '../../../world/world.ts';
 import { AdminError } from '../../tools.ts';
 import { listFolders, MANIFEST, WRITES } from './bases.ts';
-import { MARK, MARK_LINE, type Part, readOrigin, readText } from './origin.ts';
+import { MARK, MARK_LINE, readOrigin, readText } from './origin.ts';
+import type { Part } from './parts.ts';
 import { timeText } from './point-in-time.ts';
 
 /** A standby that keeps up passes on a time in every second. */
