@@ -325,6 +325,8 @@ function sweep(
   state: SlotState,
   { db, keys }: { readonly db: number; readonly keys: readonly string[] },
 ): SlotState {
+  // The stale keys are among those that an import has set aside, and an abort would bring them back.
+  if (keyspace.replaced.areKept) return state;
   const slots = sweepable(state);
   const database = keyspace.database(db);
   for (const key of keys)

@@ -89,3 +89,18 @@ t.test('an unfinished import is a problem, and is neither sharded nor backed up'
   t.same(problems(), []);
   t.equal(meet(node, empty), 'OK');
 });
+
+t.test('keys that a move has left behind are deleted after an import is undone', async (t) => {
+  const s = sharded(1, [1, 1]);
+  const node = s.leader(0);
+  s.must(node, 'EVAL', "for i = 1, 40000 do redis.call('SET', KEYS[1] .. i, i) end", 1, '{b}');
+  s.must(node, 'SET', '{f}kept', 1);
+  t.equal(s.move(0, 1, 3300), 'OK');
+  s.must(node, 'RAFT.LOAD', 'BEGIN', 'x', 'REPLACE');
+  const { keyspace } = node.server.node.replica;
+  t.ok(keyspace.replaced.databases[0].size > 1, 'some are set aside');
+  s.pass(1000);
+  s.must(node, 'RAFT.LOAD', 'ABORT');
+  s.pass(1000);
+  t.same([keyspace.size, s.view(node).state.stale], [1, []]);
+});

@@ -160,7 +160,7 @@ export class Intake {
   #sweep(state: SlotState): void {
     const { leader } = this.#store;
     if (leader === null || this.#isTidying || forBookkeeping(leader.space.refusal) !== null) return;
-    if (this.#host.now() < this.#sweptAt + SWEEP_PAUSE) return;
+    if (this.#host.now() < this.#sweptAt + SWEEP_PAUSE || leader.keyspace.replaced.areKept) return;
     const slots = sweepable(state);
     const keys: string[] = [];
     let db = 0;
