@@ -1,5 +1,6 @@
 import t from 'tap';
 import { LIMITS } from '../../../src/base/limits.ts';
+import { fill as fillDisk, LARGE } from '../disks/disk-fixture.ts';
 import { exec, threeGroups } from './three-groups.ts';
 
 const { s, connect } = threeGroups(1, [1, 1, 1]);
@@ -188,3 +189,20 @@ t.test('a script does not wait out a lost group that only its prefetch needs', a
     t.ok(simulation.now - start < 1500, `${simulation.now - start} ms`);
   }
 });
+
+for (const [error, provoke] of [
+  ['MISCONF', (node) => fillDisk(node)],
+  ['OOM', (node) => Object.assign(node.server.world.process.limits, { usable: 1 << 20 })],
+]) {
+  t.test(`a script gets no ${error} from a group that only its prefetch needs`, async (t) => {
+    const three = threeGroups(1, [1, 1, 1]);
+    const [near, far] = [three.connect(), three.connect(three.s.leader(2))];
+    near.call('MSET', 'b', 1, 'c', 2);
+    provoke(three.s.leader(2));
+    far.send('SET', 'a', LARGE);
+    three.s.pass(3000);
+    t.match(near.call('SET', 'a', 1), new RegExp(`^-${error}`));
+    const script = sum('{ARGV[1], ARGV[2]}', "redis.call('INCR', k)");
+    t.equal(near.call('EVAL', script, 0, 'c', 'b', 'a'), 5);
+  });
+}

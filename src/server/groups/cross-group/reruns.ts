@@ -78,6 +78,11 @@ export class Reruns {
     return this.#prefetched.hasPrefix || this.#prefetched.keys.length > 0;
   }
 
+  areAllPrefetched(keys: readonly KeyName[]): boolean {
+    const prefetched = new Set(this.#prefetched.keys.map(nameOf));
+    return keys.every((key) => prefetched.has(nameOf(key)));
+  }
+
   /** Gives up the latest prefetch, which must not make a script fail. Returns whether there was one. */
   dropPrefetched(): boolean {
     const { hasPrefetched } = this;

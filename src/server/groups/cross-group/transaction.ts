@@ -324,6 +324,8 @@ export class Transaction {
         return yield* aborted(attempt, { kind: 'failed', error: notWithLoans(unfit.command.name) });
       this.#fixesTime ||= plan.showsTime(home);
       let failure = yield* this.#lock(attempt, plan, this.#newLocks(plan, locked));
+      if (failure === null && this.#avoidsShortLender(attempt.prepared))
+        return yield* aborted(attempt, AGAIN);
       if (this.#fixesTime) failure ??= yield* attempt.fixTime();
       // The locks may have taken long. Until `decide` is sent, they can be released without the home.
       if (locked.size > 0) failure ??= yield* this.#ping([home], FRESH_FOR_DECISION);
@@ -424,7 +426,7 @@ export class Transaction {
   *failed(plan: Plan, { status, reason, missing, replies, pinged }: GroupAnswer): Steps<Result> {
     if (missing !== undefined) return yield* this.#learn(missing, []);
     const mayBeForPrefetch =
-      pinged !== undefined || ['loan-limit', 'oversized', 'stuck'].includes(reason ?? '');
+      pinged !== undefined || ['loan-limit', 'oversized', 'stuck', 'error'].includes(reason ?? '');
     if (mayBeForPrefetch && this.#dropPrefetched()) return AGAIN;
     if (reason === 'watch') return { kind: 'watch' };
     if (reason === 'check') return { kind: 'check', replies };
@@ -462,6 +464,14 @@ export class Transaction {
     const result = yield* this.#reruns.learn(missing, lentBytes);
     this.progressedAt = this.#cluster.now();
     return result;
+  }
+
+  /** A lender that is out of memory makes a script fail, so it must not take part only for a prefetch. */
+  #avoidsShortLender(prepared: ReadonlyMap<string, GroupAnswer>): boolean {
+    if (this.#reruns === null) return false;
+    for (const { loan } of prepared.values())
+      if (loan?.isShort && this.#reruns.areAllPrefetched(loan.keys)) return this.#dropPrefetched();
+    return false;
   }
 
   #dropPrefetched(): boolean {
