@@ -152,22 +152,29 @@ t.test('node-redis Cluster recovers when the leader is killed', async (t) => {
   const { load } = counting('node-kill', client);
   await load.progress(4 * LOOPS);
   const leader = await cluster.leader();
+  // The kernel closes a killed process's connections before its listener, so the client may get one more.
+  let broken = 0;
+  const count = (error, { port }) => {
+    if (port === leader.port && error.code !== 'ECONNREFUSED') broken++;
+  };
+  client.on('node-error', count);
   await leader.stop('SIGKILL');
   await cluster.leader();
+  client.off('node-error', count);
   await leader.start();
   await load.progress(4 * LOOPS);
   await load.stop();
-  // This client reports an error for exactly the commands that were under way: when the connection
+  // This client reports an error for exactly the commands that were under way: when a connection
   // breaks, and again when it learns the new leader and itself closes its connection to the old one.
   const dropped = load.errors.filter((error) => error === 'Disconnects client');
-  t.ok(load.errors.length - dropped.length <= 2 * LOOPS, [...new Set(load.errors)].join('; '));
+  t.ok(
+    load.errors.length - dropped.length <= broken * 2 * LOOPS,
+    `${broken} broken connections: ${[...new Set(load.errors)].join('; ')}`,
+  );
   t.ok(dropped.length <= 2 * LOOPS, `${dropped.length} dropped by the client`);
 });
 
-async function nodeRedisCluster(t: Test): Promise<{
-  incr(key: string): Promise<number>;
-  get(key: string): Promise<string | null>;
-}> {
+async function nodeRedisCluster(t: Test) {
   const client = createCluster({
     rootNodes: cluster.ports.map((port) => ({ url: `redis://127.0.0.1:${port}` })),
     // By default it gives a command up after 5 s, which a failover can take on a busy machine.
