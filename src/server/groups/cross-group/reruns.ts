@@ -7,7 +7,7 @@ import { textIn } from '../calls/own-commands.ts';
 import { holdersOf, type Needs } from './plan.ts';
 import { readEach } from './read-round.ts';
 import { AGAIN, type Result, tooManyReruns } from './result.ts';
-import { OWN_READ, type Steps } from './work.ts';
+import { type GroupAnswer, OWN_READ, type Steps } from './work.ts';
 
 /** After so many reruns, a script's keys may be made of the time, which then stands still. */
 const RERUNS_BY_CLOCK = 3;
@@ -25,6 +25,13 @@ const MAX_SCANNED_NAMES = 2_000_000;
 interface Groups {
   readonly view: SlotView;
   readonly electionTimeout: number;
+}
+
+/** Whether a group may have failed an attempt only because of keys that the script has not asked for. */
+export function mayBeForPrefetch({ reason, pinged }: GroupAnswer): boolean {
+  return (
+    pinged !== undefined || ['loan-limit', 'oversized', 'stuck', 'error'].includes(reason ?? '')
+  );
 }
 
 export class Reruns {
@@ -78,9 +85,12 @@ export class Reruns {
     return this.#prefetched.hasPrefix || this.#prefetched.keys.length > 0;
   }
 
-  areAllPrefetched(keys: readonly KeyName[]): boolean {
+  /** Whether a lender that is out of memory, which would fail the script, lends only prefetched keys. */
+  hasShortLender(prepared: Iterable<GroupAnswer>): boolean {
+    const short = [...prepared].flatMap(({ loan }) => (loan?.isShort ? [loan] : []));
+    if (short.length === 0) return false;
     const prefetched = new Set(this.#prefetched.keys.map(nameOf));
-    return keys.every((key) => prefetched.has(nameOf(key)));
+    return short.some(({ keys }) => keys.every((key) => prefetched.has(nameOf(key))));
   }
 
   /** Gives up the latest prefetch, which must not make a script fail. Returns whether there was one. */

@@ -7,9 +7,10 @@ import { Attempt } from '../../../slots/commit/attempt.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { TRANSFERRING } from '../../errors.ts';
 import type { Contacts } from './contacts.ts';
+import { LockTimeout } from './lock-timeout.ts';
 import { type Needs, Plan, searches } from './plan.ts';
 import { readAtOnce, readEach } from './read-round.ts';
-import { Reruns } from './reruns.ts';
+import { mayBeForPrefetch, Reruns } from './reruns.ts';
 import {
   ABORTED,
   AGAIN,
@@ -43,10 +44,6 @@ const OPTIMISTIC_ROUNDS = 3;
 const RERUNS_PER_LOCK = 16;
 /** Beyond this many bytes from one group, it pays to find out first where the large values are. */
 const SMALL_LOAN: number = 64 * 1024;
-/** In election timeouts: the longest that a lock is held before its group asks the home. */
-const MAX_LOCK_TIMEOUT = 8;
-/** Bytes of commands or loans for which a lock gets one more election timeout. */
-const BYTES_PER_TIMEOUT: number = 8 * 1024 * 1024;
 /**
  * In election timeouts: how old a group's last answer may be when others are locked for it, and how old
  * the home's may be when `decide` is sent.
@@ -83,7 +80,7 @@ export class Transaction {
   #isMeasured = false;
   /** The time is chosen before the decision, which takes a lock at the home and another round. */
   #fixesTime = false;
-  #lockTimeout = 1;
+  readonly #lockTimeout: LockTimeout = new LockTimeout();
   #rerunsWhenBusy = 0;
   /** When a script has last got further. Its timeout counts from then, since its limits count work. */
   progressedAt: number = Number.NEGATIVE_INFINITY;
@@ -207,7 +204,7 @@ export class Transaction {
    */
   *#readLocked(plan: Plan): Steps<Result> {
     const attempt = this.#attempt(plan);
-    const timeout = this.#lockTimeout * this.#cluster.electionTimeout;
+    const timeout = this.#lockTimeout.elections * this.#cluster.electionTimeout;
     const locks = [...plan.parts].map(
       ([group, part]) => [group, { ...part, steps: [], timeout, letsExpire: true }] as const,
     );
@@ -267,10 +264,9 @@ export class Transaction {
     const { home, unserved } = plan;
     if (unserved !== null) return { kind: 'later', error: unserved };
     this.isOrdered = true;
-    this.#lockTimeout = Math.min(Math.max(this.#lockTimeout, elections), MAX_LOCK_TIMEOUT);
+    this.#lockTimeout.raiseTo(elections);
     const attempt = this.#attempt({ home, hasWrites: true });
-    const extra = Math.floor(bytes / BYTES_PER_TIMEOUT);
-    const timeout = (this.#lockTimeout + extra) * this.#cluster.electionTimeout;
+    const timeout = this.#lockTimeout.beyond(bytes) * this.#cluster.electionTimeout;
     const locking = ({ parts }: Division): Map<string, GroupPart> =>
       new Map(
         [...parts].map(([group, part]) => [
@@ -324,8 +320,8 @@ export class Transaction {
         return yield* aborted(attempt, { kind: 'failed', error: notWithLoans(unfit.command.name) });
       this.#fixesTime ||= plan.showsTime(home);
       let failure = yield* this.#lock(attempt, plan, this.#newLocks(plan, locked));
-      if (failure === null && this.#avoidsShortLender(attempt.prepared))
-        return yield* aborted(attempt, AGAIN);
+      const isShort = failure === null && this.#reruns?.hasShortLender(attempt.prepared.values());
+      if (isShort && this.#dropPrefetched()) return yield* aborted(attempt, AGAIN);
       if (this.#fixesTime) failure ??= yield* attempt.fixTime();
       // The locks may have taken long. Until `decide` is sent, they can be released without the home.
       if (locked.size > 0) failure ??= yield* this.#ping([home], FRESH_FOR_DECISION);
@@ -361,7 +357,7 @@ export class Transaction {
   /** A slow read has lost its locks. Their timeout becomes its duration, which {@link failed} doubles. */
   #outlast(startedAt: number): void {
     const elections = (this.#cluster.now() - startedAt) / this.#cluster.electionTimeout;
-    this.#lockTimeout = Math.max(this.#lockTimeout, Math.ceil(elections));
+    this.#lockTimeout.raiseTo(Math.ceil(elections));
   }
 
   #locksHome({ home, parts }: Plan): boolean {
@@ -374,8 +370,7 @@ export class Transaction {
   #newLocks(plan: Plan, locked: Map<string, string>): Map<string, GroupPart> {
     const parts = new Map<string, GroupPart>();
     const locksHome = this.#locksHome(plan);
-    const elections = this.#lockTimeout + Math.floor(plan.weight / BYTES_PER_TIMEOUT);
-    const timeout = Math.min(elections, MAX_LOCK_TIMEOUT) * this.#cluster.electionTimeout;
+    const timeout = this.#lockTimeout.within(plan.weight) * this.#cluster.electionTimeout;
     for (const [group, planned] of plan.parts) {
       if (group === plan.home && !locksHome) continue;
       const part = group === plan.home ? plan.homeLock : planned;
@@ -423,11 +418,10 @@ export class Transaction {
   }
 
   /** What follows from an answer that has ended an attempt without any effect. */
-  *failed(plan: Plan, { status, reason, missing, replies, pinged }: GroupAnswer): Steps<Result> {
+  *failed(plan: Plan, answer: GroupAnswer): Steps<Result> {
+    const { status, reason, missing, replies, pinged } = answer;
     if (missing !== undefined) return yield* this.#learn(missing, []);
-    const mayBeForPrefetch =
-      pinged !== undefined || ['loan-limit', 'oversized', 'stuck', 'error'].includes(reason ?? '');
-    if (mayBeForPrefetch && this.#dropPrefetched()) return AGAIN;
+    if (mayBeForPrefetch(answer) && this.#dropPrefetched()) return AGAIN;
     if (reason === 'watch') return { kind: 'watch' };
     if (reason === 'check') return { kind: 'check', replies };
     if (reason === 'large') return yield* this.#measure(plan);
@@ -445,9 +439,9 @@ export class Transaction {
     if (pinged !== undefined) return { kind: 'later', error: unavailable(pinged) };
     if (status !== 'busy') {
       // A run that has outlasted its locks gets longer ones, and the time to use them.
-      if (status === 'fenced' && this.#reruns !== null && this.#lockTimeout < MAX_LOCK_TIMEOUT)
+      if (status === 'fenced' && this.#reruns !== null && this.#lockTimeout.canGrow)
         this.progressedAt = this.#cluster.now();
-      this.#lockTimeout = Math.min(2 * this.#lockTimeout, MAX_LOCK_TIMEOUT);
+      this.#lockTimeout.double();
       return { kind: 'again', error: ABORTED };
     }
     // A script's new key may be in a group where it could not wait. The next attempt can.
@@ -464,14 +458,6 @@ export class Transaction {
     const result = yield* this.#reruns.learn(missing, lentBytes);
     this.progressedAt = this.#cluster.now();
     return result;
-  }
-
-  /** A lender that is out of memory makes a script fail, so it must not take part only for a prefetch. */
-  #avoidsShortLender(prepared: ReadonlyMap<string, GroupAnswer>): boolean {
-    if (this.#reruns === null) return false;
-    for (const { loan } of prepared.values())
-      if (loan?.isShort && this.#reruns.areAllPrefetched(loan.keys)) return this.#dropPrefetched();
-    return false;
   }
 
   #dropPrefetched(): boolean {
@@ -491,8 +477,7 @@ export class Transaction {
       bytes.set(group, (bytes.get(group) ?? 0) + (Number(sizes.replies[i]) || 0));
     const total = [...bytes.values()].reduce((sum, size) => sum + size, 0);
     this.needs.home = [...bytes].sort((a, b) => b[1] - a[1])[0]?.[0];
-    const timeout = this.#lockTimeout + Math.floor(total / BYTES_PER_TIMEOUT);
-    this.#lockTimeout = Math.min(timeout, MAX_LOCK_TIMEOUT);
+    this.#lockTimeout.raiseTo(this.#lockTimeout.within(total));
     this.#isMeasured = true;
     return AGAIN;
   }
