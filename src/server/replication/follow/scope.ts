@@ -28,6 +28,18 @@ export function wantedScope(
   return isOneOfSeveral(keyspace) && head === undefined ? 'group' : 'same';
 }
 
+/** What a standby remembers of the source's answer to its request for the scope `wanted`. */
+export function coverageToKeep(offer: Coverage, wanted: WantedScope): Coverage {
+  return {
+    scope: offer.scope,
+    slots: offer.slots,
+    groups: offer.groups.toSorted(),
+    seized: offer.seized,
+    clusters: offer.clusters,
+    isChosen: (offer.scope === 'group' && wanted !== 'cluster') || undefined,
+  };
+}
+
 /** Why following must halt before it deletes keys that no client has deleted; null: it would not. */
 export function lostData(
   keyspace: Keyspace,

@@ -1,16 +1,10 @@
 import { AssertionError } from '../../../base/assert.ts';
-import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Coverage, WantedScope } from '../../../commands/feed/local-replicas.ts';
 import type { FollowStep } from '../../../commands/follow/follow-entry.ts';
 import type { LocalFollowing } from '../../../commands/follow/local-following.ts';
 import type { SourceItem } from '../../../commands/follow/source-stream.ts';
-import {
-  type FollowState,
-  followState,
-  hasAnswered,
-  sourceName,
-} from '../../../commands/follow/state.ts';
+import { type FollowState, hasAnswered, sourceName } from '../../../commands/follow/state.ts';
 import {
   refusesLogin,
   SourceError,
@@ -30,9 +24,10 @@ import { AllLogs } from './all-groups/all-logs.ts';
 import { Backlog, SpoolFile, spoolPaths } from './backlog.ts';
 import type { FollowHost } from './follow-host.ts';
 import { fullSync, type Proposed, type Received } from './full-sync.ts';
-import { isOneOfSeveral, lostData, refuseCycle, wantedScope } from './scope.ts';
-import { silenceLimit, standIns } from './stand-ins.ts';
-import { OwnLog, type StepSink } from './step-sink.ts';
+import { LinkSteps } from './link-steps.ts';
+import { coverageToKeep, isOneOfSeveral, lostData, refuseCycle, wantedScope } from './scope.ts';
+import { membersStep, silenceLimit, standIns } from './stand-ins.ts';
+import { OwnLog } from './step-sink.ts';
 import { StreamCutter } from './stream-cutter.ts';
 
 /** Entries that are appended and not applied. */
@@ -92,12 +87,7 @@ export class SourceLink implements SourceEvents {
   #newMembers: FollowStep | null = null;
   /** The database that the stream has selected, for MONITOR. */
   #db: number;
-  #sink: StepSink;
-  /** The number of steps so far. Applied offsets count once `#validFrom` of them are applied. */
-  #steps = 0;
-  #validFrom = 0;
-  /** The last request for a cut, and the number of the step that has that cut. */
-  #request = { number: 0, step: 0 };
+  readonly #steps: LinkSteps;
   #acknowledged = { offset: -1, at: 0 };
   #isConnected = false;
   #isScheduled = false;
@@ -113,7 +103,7 @@ export class SourceLink implements SourceEvents {
     this.#hadAnswered = hasAnswered(replica.keyspace, state);
     this.#db = state.position?.db ?? 0;
     this.attempt = state.attempt;
-    this.#sink = new OwnLog(replica, state.attempt);
+    this.#steps = new LinkSteps(new OwnLog(replica, state.attempt));
     this.term = replica.raft.term;
     this.heardAt = host.now();
     this.space = new SyncSpace(replica.snapshots.reserve, replica.keyspace);
@@ -155,35 +145,30 @@ export class SourceLink implements SourceEvents {
   get state(): LocalFollowing['linkState'] {
     if (this.failure !== null) return 'connect';
     if (this.kind === 'none') return 'connecting';
-    return this.#cutter !== null && this.#hasApplied(this.#validFrom) ? 'connected' : 'sync';
+    return this.#cutter !== null && this.#steps.isValid ? 'connected' : 'sync';
   }
 
   /** The source has made a file that was not loaded. */
   get hasWastedFile(): boolean {
-    return this.#validFrom === Number.POSITIVE_INFINITY;
+    return this.#steps.awaitsFile;
   }
 
   /** All whole commands that have arrived are applied. */
   get isIdle(): boolean {
     const hasMore = this.#sync !== null || !this.#backlog.isEmpty || (this.#cutter?.ready ?? 0) > 0;
-    return (this.#isOver || !hasMore) && this.#sink.pending === 0;
+    return (this.#isOver || !hasMore) && this.#steps.sink.pending === 0;
   }
 
   /** Why what has arrived is not applied; empty: it is. */
   get obstacle(): string {
-    return this.shortage || this.#sink.obstacle;
+    return this.shortage || this.#steps.sink.obstacle;
   }
 
   /** Asks for a cut with all writes so far. The result tells whether that is applied. */
   requestCut(): () => boolean {
-    const request = { number: this.#request.number + 1, step: Number.POSITIVE_INFINITY };
-    this.#request = request;
-    this.send(encodeCommand(['REPLCONF', 'GETCUT', String(request.number)]));
-    return () => !this.#isOver && this.#hasApplied(request.step);
-  }
-
-  #hasApplied(steps: number): boolean {
-    return this.#steps - this.#sink.pending >= steps;
+    const { number, isApplied } = this.#steps.requestCut();
+    this.send(encodeCommand(['REPLCONF', 'GETCUT', String(number)]));
+    return () => !this.#isOver && isApplied();
   }
 
   send(bytes: Buffer): void {
@@ -204,22 +189,9 @@ export class SourceLink implements SourceEvents {
       this.#halt(why);
       throw new SourceError(why);
     }
-    this.coverage = offer && {
-      scope: offer.scope,
-      slots: offer.slots,
-      groups: offer.groups.toSorted(),
-      seized: offer.seized,
-      clusters: offer.clusters,
-      isChosen: (offer.scope === 'group' && this.#wanted !== 'cluster') || undefined,
-    };
-    // Members of release 0.3 would not store it.
-    const coverage = this.#replica.keyspace.level >= FOURTH_LEVEL ? this.coverage : undefined;
-    const isStored =
-      JSON.stringify(coverage) === JSON.stringify(followState(this.#replica.keyspace)?.coverage);
-    // Even an empty list records that a balsa has answered, which the next scope depends on.
-    const stored = this.#state.members ?? (told.length > 0 && offer === undefined ? null : []);
-    if (members.join() !== stored?.join() || !isStored)
-      this.#newMembers = { kind: 'members', members, coverage };
+    this.coverage = offer && coverageToKeep(offer, this.#wanted);
+    const heard = { members, coverage: this.coverage, isOldBalsa: told.length > 0 && !offer };
+    this.#newMembers = membersStep(this.#replica.keyspace, this.#state, heard);
   }
 
   continues(id: string, cursor?: string): void {
@@ -230,7 +202,7 @@ export class SourceLink implements SourceEvents {
   }
 
   fileBegins(id: string, offset: number, cursor?: string): void {
-    this.#validFrom = Number.POSITIVE_INFINITY;
+    this.#steps.fileBegins();
     if (feedIds({ id, cursor }).includes(this.#replica.keyspace.feed?.id ?? '')) {
       // Redis passes its master's id on, but a balsa cluster has its own.
       this.isLoop = this.sourceKind !== 'redis';
@@ -259,7 +231,7 @@ export class SourceLink implements SourceEvents {
       id: this.#id,
       offset: this.#start,
       cursor: this.#cursor,
-      routing: this.#sink.routing,
+      routing: this.#steps.sink.routing,
       before: this.#state.position,
       isNewSource: !this.#hadAnswered,
       mayKeep: (size) =>
@@ -289,7 +261,7 @@ export class SourceLink implements SourceEvents {
       return;
     }
     // The source hears only of what is committed, so WAIT there means durable. Its file may yet be refused.
-    const isValid = this.#hasApplied(this.#validFrom);
+    const { isValid } = this.#steps;
     const offset = (isValid ? state.position?.offset : undefined) ?? 0;
     if (isValid && this.isIdle && state.position?.offset !== this.#cutter.taken) {
       // As after raft.skip-entry. All later entries of this link would do nothing.
@@ -307,7 +279,7 @@ export class SourceLink implements SourceEvents {
     this.#disconnect('the link was closed');
     this.#endSync();
     this.#backlog.close();
-    this.#sink.close();
+    this.#steps.sink.close();
   }
 
   #answered(kind: 'full' | 'partial', id: string, offset: number, cursor?: string): void {
@@ -319,7 +291,7 @@ export class SourceLink implements SourceEvents {
     this.#host.logger.notice(`${how} with ${sourceName(this.address)}: id ${id}, offset ${offset}`);
     const isForAll = this.#state.isForAll === true || this.coverage?.scope === 'cluster';
     if (!isForAll || !isOneOfSeveral(this.#replica.keyspace)) return;
-    this.#sink = new AllLogs(this.#host, this.#replica, this.#state, (end) => {
+    this.#steps.sink = new AllLogs(this.#host, this.#replica, this.#state, (end) => {
       this.#disconnect(end.why);
       this.close();
       if (end.kind === 'parted') this.#halt(end.why);
@@ -330,7 +302,7 @@ export class SourceLink implements SourceEvents {
 
   /** Halts this group, whatever the others do. */
   #halt(why: string): void {
-    this.#sink = new OwnLog(this.#replica, this.attempt);
+    this.#steps.sink = new OwnLog(this.#replica, this.attempt);
     if (this.#mayAppend) this.#append({ step: { kind: 'halt', why, forgets: true } });
   }
 
@@ -348,7 +320,7 @@ export class SourceLink implements SourceEvents {
         renames: this.#host.config.renames,
         settings: this.#host.settings,
         cursor: this.#cursor,
-        takesAllSlots: this.#sink instanceof AllLogs,
+        takesAllSlots: this.#steps.sink instanceof AllLogs,
       },
       this.#replica.keyspace,
       this.#start,
@@ -411,7 +383,8 @@ export class SourceLink implements SourceEvents {
       if (this.#isPaused) this.#socket.pause();
       else this.#socket.resume();
     }
-    if (!this.#mayAppend || this.#sink.pending >= MAX_UNAPPLIED || this.#cutter === null) return;
+    if (!this.#mayAppend || this.#steps.sink.pending >= MAX_UNAPPLIED || this.#cutter === null)
+      return;
     if (space.verdict.mustWait) return;
     // Not before the file is loaded: any entry of this link says that the source has answered.
     if (this.#newMembers !== null && this.#sync === null) {
@@ -454,8 +427,7 @@ export class SourceLink implements SourceEvents {
     if (cutter.ready > 0 || this.#isRenamed) {
       const { commands, ...span } = cutter.take();
       this.#append({ step: { kind: 'stream', id: this.#id, ...span }, bytes: commands });
-      const request = this.#request;
-      if (cutter.answered >= request.number) request.step = Math.min(request.step, this.#steps);
+      this.#steps.answered(cutter.answered);
       this.#isRenamed = false;
     }
     if (cutter.obstacle !== null)
@@ -464,11 +436,8 @@ export class SourceLink implements SourceEvents {
   }
 
   #append(proposed: Proposed): void {
-    const { step } = proposed;
-    this.#steps++;
-    this.#sink.add(proposed);
-    if (step.kind === 'loaded') this.#validFrom = this.#steps;
-    if (step.kind === 'halt') this.#isOver = true;
+    this.#steps.add(proposed);
+    if (proposed.step.kind === 'halt') this.#isOver = true;
   }
 
   #endSync(): void {

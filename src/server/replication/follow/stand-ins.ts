@@ -1,6 +1,9 @@
 import { splitAddress } from '../../../base/address.ts';
+import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import type { Coverage } from '../../../commands/feed/local-replicas.ts';
-import { type FollowState, sourceName } from '../../../commands/follow/state.ts';
+import type { FollowStep } from '../../../commands/follow/follow-entry.ts';
+import { type FollowState, followState, sourceName } from '../../../commands/follow/state.ts';
+import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { CLUSTER_SILENCE_MS, SourceError } from '../../../redis-files/source-protocol.ts';
 import type { Reply } from '../../../resp/reply.ts';
 import type { Address } from '../../../world/world.ts';
@@ -63,6 +66,30 @@ export function standIns(
   if (isOfCluster && coverage?.scope === 'cluster') return members;
   if (members.some((member) => member !== name && state.members?.includes(member))) return members;
   throw new SourceError(`it is no longer in one group with ${sourceName(state)}`);
+}
+
+interface Heard {
+  readonly members: readonly string[];
+  readonly coverage: Coverage | undefined;
+  /** The source has told its members but no coverage, as release 0.3 does. */
+  readonly isOldBalsa: boolean;
+}
+
+/** The step that records what a source has told of itself; null: `state` has that already. */
+export function membersStep(
+  keyspace: Keyspace,
+  state: FollowState,
+  heard: Heard,
+): FollowStep | null {
+  const { members } = heard;
+  // Members of release 0.3 would not store it.
+  const coverage = keyspace.level >= FOURTH_LEVEL ? heard.coverage : undefined;
+  const isStored = JSON.stringify(coverage) === JSON.stringify(followState(keyspace)?.coverage);
+  // Even an empty list records that a balsa has answered, which the next scope depends on.
+  const stored = state.members ?? (heard.isOldBalsa ? null : []);
+  return members.join() === stored?.join() && isStored
+    ? null
+    : { kind: 'members', members, coverage };
 }
 
 /** The member that a follower's INFO replication names as its leader; null: it names none. */
