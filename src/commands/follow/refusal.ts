@@ -24,7 +24,7 @@ export function entryRefusal(
   request: unknown,
 ): ErrorReply | null {
   if (isPartForSource(command.name, request)) return null;
-  const loading = keyspace.isImporting ? loadingRefusal(command, keyspace.replaced.areKept) : null;
+  const loading = keyspace.isImporting ? loadingRefusal(command, keyspace) : null;
   if (loading !== null || !keyspace.isFollowing) return loading;
   return writes(command, request) ? READ_ONLY : null;
 }

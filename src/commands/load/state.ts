@@ -36,6 +36,12 @@ const LOADING_UNDOABLE: ErrorReply = new ErrorReply(
   `${LOADING.text}. The latter brings the old data back`,
 );
 
+/** The same on a standby, where no tool has begun the load. */
+const LOADING_SOURCE: ErrorReply = new ErrorReply(
+  'LOADING balsa is importing a dataset from the server that it follows. If that does not end, see ' +
+    'source_problem in INFO replication',
+);
+
 export function loadState({ programs }: Keyspace): LoadState | null {
   const text = programs.peek(LOAD_STATE_KEY);
   return typeof text === 'string' ? (JSON.parse(text) as LoadState) : null;
@@ -70,7 +76,7 @@ export function awaitImporter(
 }
 
 /** While {@link Keyspace.isImporting}: the reply to a command that could see or change half a dataset. */
-export function loadingRefusal(command: DataCommand, isUndoable = false): ErrorReply | null {
+export function loadingRefusal(command: DataCommand, keyspace?: Keyspace): ErrorReply | null {
   const { name, keys, runsOthers, flags } = command;
   if (flags.includes('loading')) return null;
   // The other internal commands keep users and settings, which a load does not replace.
@@ -78,5 +84,6 @@ export function loadingRefusal(command: DataCommand, isUndoable = false): ErrorR
     ? OF_CLIENTS.has(name)
     : flags.includes('write') || flags.includes('readonly');
   if (!usesData && keys === undefined && runsOthers !== true) return null;
-  return isUndoable ? LOADING_UNDOABLE : LOADING;
+  if (keyspace?.isFollowing) return LOADING_SOURCE;
+  return keyspace?.replaced.areKept ? LOADING_UNDOABLE : LOADING;
 }

@@ -102,7 +102,7 @@ export class ReadRunner {
     // The groups of a standby load by transactions, which begin with a ping.
     const refusal =
       keyspace.isImporting && !(keyspace.isFollowing && isPing(command.name, request))
-        ? loadingRefusal(command, keyspace.replaced.areKept)
+        ? loadingRefusal(command, keyspace)
         : null;
     if (refusal !== null) return refusal;
     context.db = keyspace.database(db);
