@@ -411,7 +411,9 @@ tests:
   - interval: 1m
     input_series:
       - { series: 'balsa_source_cut_age_seconds{job="standby",instance="a"}', values: 1x29 45x30 }
-      - { series: 'balsa_replica_cut_age_seconds{job="balsa",instance="b"}', values: 1x29 }
+      # One of two copies goes. Before that, the other changes its node, and counts twice for a minute.
+      - { series: 'balsa_copies{job="balsa",instance="b"}', values: 2x14 1x14 0x30 }
+      - { series: 'balsa_copies{job="balsa",instance="c"}', values: 0x13 1x45 }
     alert_rule_test:
       - { alertname: BalsaCopyBehind, eval_time: 29m }
       - { alertname: BalsaCopyGone, eval_time: 29m }
@@ -424,7 +426,7 @@ tests:
         eval_time: 42m
         exp_alerts:
           - exp_labels: { severity: warning, job: balsa }
-            exp_annotations: { summary: "No standby or archive follows balsa any more. Start it, and read its log." }
+            exp_annotations: { summary: "balsa has lost 1 of its standbys and archives. Start them, and read their logs." }
   - interval: 1m
     input_series:
       - { series: 'balsa_source_state{job="balsa",instance="a",state="halted"}', values: 0x29 1x30 }

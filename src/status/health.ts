@@ -260,16 +260,17 @@ function sourceProblems({ replication }: NodeStatus): Problem[] {
   const part = replication.slots ? `the slots ${replication.slots} of ` : '';
   return [
     problem('following', `Writes are refused while the cluster follows ${part}${source}${link}`),
-    ...behindProblems(`This copy of ${source}`, replication.cutAgeSeconds),
+    ...behindProblems(`This copy of ${source}`, replication.cutAgeSeconds, replication.problem),
     ...(hasFailed
       ? [problem('copy-behind', `No copy of ${source} has arrived: ${replication.problem}`)]
       : []),
   ];
 }
 
-function behindProblems(copy: string, age: number | null = null): Problem[] {
+function behindProblems(copy: string, age: number | null = null, cause?: string | null): Problem[] {
   if (age === null || age < MAX_CUT_AGE_SECONDS) return [];
-  const text = `${copy} lacks the writes of the last ${Math.floor(age)} s. Check the link, and all groups of both sites`;
+  const why = cause ? `: ${cause}` : '. Check the link, and all groups of both sites';
+  const text = `${copy} lacks the writes of the last ${Math.floor(age)} s${why}`;
   return [problem('copy-behind', text)];
 }
 

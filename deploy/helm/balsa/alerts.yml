@@ -204,15 +204,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A disaster would cost {{ $labels.job }} the last {{ $value | humanizeDuration }} of writes. Run balsa-admin cluster status at both sites."
-      # A copy that was removed on purpose is forgotten after a day.
+      # A copy counts once it has followed for ten minutes. One that was removed is forgotten after a day.
       - alert: BalsaCopyGone
         expr: |
-          max by (job) (max_over_time(balsa_replica_cut_age_seconds{job=~".+"}[1d]))
-          unless max by (job) (balsa_replica_cut_age_seconds{job=~".+"})
+          max_over_time(min_over_time(sum by (job) (balsa_copies{job=~".+"})[10m:1m])[1d:1m])
+          - sum by (job) (balsa_copies{job=~".+"}) > 0
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "No standby or archive follows {{ $labels.job }} any more. Start it, and read its log."
+          summary: "{{ $labels.job }} has lost {{ $value }} of its standbys and archives. Start them, and read their logs."
       - alert: BalsaSourceHalted
         expr: balsa_source_state{job=~".+",state="halted"} == 1
         for: 15s

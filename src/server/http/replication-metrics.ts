@@ -25,14 +25,16 @@ function cutAges({ replication, feed }: NodeStatus): MetricFamily[] {
     const ages = all.flatMap((one) => one?.cutAgeSeconds ?? []);
     return ages.length === 0 ? [] : [gauge(name, help, Math.max(...ages))];
   };
+  const copies = feed.replicas.filter(({ cutAgeSeconds }) => typeof cutAgeSeconds === 'number');
   return [
+    gauge('balsa_copies', 'Standbys and archives that this node feeds with cuts.', copies.length),
     ...oldest('balsa_source_cut_age_seconds', "Since the source's last cut that is applied.", [
       replication,
     ]),
     ...oldest(
       'balsa_replica_cut_age_seconds',
       'Since the last cut that the slowest standby or archive has stored.',
-      feed.replicas,
+      copies,
     ),
   ];
 }

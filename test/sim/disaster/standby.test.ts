@@ -4,6 +4,7 @@ import { Dataset, LIBRARY } from '../../redis-files/fixture.ts';
 import { SEED } from '../../support/seed.ts';
 import { loseVolume } from '../bootstrap/peers-cluster.ts';
 import { FakeSource } from '../follow/fake-source.ts';
+import { HTTP, Web } from '../http/support.ts';
 import { PlainClient } from '../standalone/plain-client.ts';
 import { ACCOUNTS, contentOfAll, Sites, site, sumOf } from './sites.ts';
 
@@ -105,6 +106,23 @@ t.test('while a group of the source is down, the last cut ages and stays whole',
   sites.source.nodes[1].restart();
   t.same(...sites.compared());
   t.equal(sites.info().source_sync_full, '1');
+});
+
+t.test('a standby that is locked out says why, and its source has one copy fewer', async (t) => {
+  const sites = new Sites(SEED, [1, 1], [1], HTTP);
+  const { source, standby } = sites;
+  const [atSource, atStandby] = [source, standby].map(
+    ({ groups, nodes }) => new Web(groups[0], nodes[0]),
+  );
+  sites.follow();
+  source.pass(2000);
+  t.equal(atSource.metrics.balsa_copies, 1);
+  standby.must(standby.nodes[0], 'CONFIG', 'SET', 'masteruser', 'gone', 'masterauth', 'old');
+  source.must(source.nodes[0], 'CLIENT', 'KILL', 'TYPE', 'replica');
+  source.pass(35_000);
+  t.equal(atSource.metrics.balsa_copies, 0);
+  const behind = atStandby.cluster.problems.find(({ code }) => code === 'copy-behind');
+  t.match(behind.text, /lacks the writes of the last 3\d s: .*WRONGPASS.*masterauth/);
 });
 
 t.test('WAIT counts a standby once it has the write, at any node and for any group', async (t) => {
@@ -220,6 +238,7 @@ for (const sizes of [[1], [1, 1]]) {
     for (const node of [head, ...source.nodes]) node.crash('kill');
     head.restart();
     source.pass(5000);
+    t.match(sites.connect(standby).call('GET', 'b'), /^-LOADING .* the server that it follows/);
     t.equal(sites.connect(standby).call('REPLICAOF', 'NO', 'ONE', 'FORCE'), 'OK');
     t.same(contentOfAll(standby), before);
   });
