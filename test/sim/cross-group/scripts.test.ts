@@ -190,19 +190,20 @@ t.test('a script does not wait out a lost group that only its prefetch needs', a
   }
 });
 
-for (const [error, provoke] of [
-  ['MISCONF', (node) => fillDisk(node)],
-  ['OOM', (node) => Object.assign(node.server.world.process.limits, { usable: 1 << 20 })],
+// A group that has answered a moment ago gets no ping, so only the request for its lock is refused.
+for (const [error, wait, provoke] of [
+  ['MISCONF', 20, (node) => fillDisk(node)],
+  ['OOM', 3000, (node) => Object.assign(node.server.world.process.limits, { usable: 1 << 20 })],
 ]) {
   t.test(`a script gets no ${error} from a group that only its prefetch needs`, async (t) => {
     const three = threeGroups(1, [1, 1, 1]);
     const [near, far] = [three.connect(), three.connect(three.s.leader(2))];
-    near.call('MSET', 'b', 1, 'c', 2);
+    near.call('MSET', 'b', 1, 'c', 2, '{a}other', 3);
     provoke(three.s.leader(2));
     far.send('SET', 'a', LARGE);
-    three.s.pass(3000);
-    t.match(near.call('SET', 'a', 1), new RegExp(`^-${error}`));
+    three.s.pass(wait);
     const script = sum('{ARGV[1], ARGV[2]}', "redis.call('INCR', k)");
     t.equal(near.call('EVAL', script, 0, 'c', 'b', 'a'), 5);
+    t.match(near.call('SET', 'a', 1), new RegExp(`^-${error}`));
   });
 }
