@@ -39,7 +39,7 @@ export async function see(page: Page, name: string, text: string | RegExp): Prom
 }
 
 export async function logIn(page: Page, user: string, password: string): Promise<void> {
-  await page.getByLabel('User').fill(user);
+  await page.getByLabel('User', { exact: true }).fill(user);
   await page.keyboard.press('Tab');
   await page.keyboard.type(password);
   await page.keyboard.press('Enter');
