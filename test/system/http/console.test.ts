@@ -63,6 +63,18 @@ t.test('the console', NEEDS_BROWSER, async (t) => {
     },
   );
 
+  await t.test("it shows the nodes' zones, and the one that their group prefers", async (t) => {
+    for (const node of cluster.nodes) {
+      const zone = node === third ? 'eu' : 'us';
+      await node.call('CONFIG', 'SET', 'availability-zone', zone, 'raft.leader-zone', 'eu');
+    }
+    await page.getByRole('cell', { name: 'us', exact: true }).nth(1).waitFor();
+    await see(page, 'zones', 'prefers zone eu');
+    t.match(await leaderRow(page).innerText(), /\seu\s+leader/);
+    for (const node of cluster.nodes)
+      await node.call('CONFIG', 'SET', 'availability-zone', '', 'raft.leader-zone', '');
+  });
+
   await t.test('keys and client names stay text', async (t) => {
     const client = await home.client();
     await client.ok('CLIENT', 'SETNAME', '<script>alert(2)</script>');
