@@ -28,6 +28,21 @@ t.test("a backup's pause ends with its connection, and not with another's", asyn
   t.same(client.heard, ['OK']);
 });
 
+t.test("a group's only node does not wait out a pause when it stops", async (t) => {
+  const { s, connect } = threeGroups(1, [1, 1, 1]);
+  const node = s.nodes[1];
+  const [tool, mover, client] = [connect(node, 6379), connect(node, 6379), connect(node)];
+  tool.call('RAFT.SLOTS', 'PAUSE', 30_000);
+  mover.send('RAFT.SLOTS', 'MOVE', s.id(0), 6000);
+  // The group with more of a script's keys decides, so this node's must prepare.
+  client.send('EVAL', "return redis.call('SET', KEYS[1], 1)", 3, 'c', 'a', '{a}2');
+  s.pass(200);
+  t.same([mover.heard, client.heard], [[], []]);
+  node.machine.call(() => node.server.shutdown('graceful'));
+  s.pass(1000);
+  t.same([mover.heard, client.heard, node.machine.running], [['OK'], ['OK'], false]);
+});
+
 async function slowBackup(run, [a, b], command) {
   const client = connect(run, a);
   await client.call('MSET', 'a', '1', 'b', '1');

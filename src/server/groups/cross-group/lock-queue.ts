@@ -58,7 +58,10 @@ interface Waiter extends Request {
 
 type LockWait = Wait & Pick<Waiter, 'order'>;
 type Refusal = { readonly kind: 'refuse'; readonly reply: Reply };
-type LockQueueHost = Pick<GroupsHost, 'table' | 'settings' | 'events' | 'waiting' | 'now'>;
+type LockQueueHost = Pick<
+  GroupsHost,
+  'table' | 'settings' | 'events' | 'waiting' | 'now' | 'isStopping'
+>;
 
 const refuse = (reply: Reply): Refusal => ({ kind: 'refuse', reply });
 
@@ -122,6 +125,8 @@ export class LockQueue {
   }
 
   get isPaused(): boolean {
+    // A node that stops does not read the end of a pause, and would wait for the writes that it holds.
+    if (this.#pauses.size === 0 || this.#host.isStopping) return false;
     for (const until of this.#pauses.values()) if (this.#host.now() < until) return true;
     return false;
   }

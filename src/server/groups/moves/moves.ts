@@ -161,11 +161,16 @@ export class Moves {
     return moves.length;
   }
 
-  /** Begins no batch or write across groups for this long, for a backup. 0 ends a pause. */
+  /** Begins no batch for this long, and with a `session` no write across groups either. 0 ends a pause. */
   pause(milliseconds: number, session?: Session): void {
     this.#pausedUntil = this.#host.now() + milliseconds;
     if (session !== undefined) this.#locks.pause(session, this.#pausedUntil);
     this.#host.world.timers.after(milliseconds + 1, () => this.#advance());
+  }
+
+  /** A node that stops does not read the end of a pause, and would wait for the move's reply. */
+  get #isPaused(): boolean {
+    return this.#host.now() < this.#pausedUntil && !this.#host.isStopping;
   }
 
   #abandon(): void {
@@ -208,7 +213,7 @@ export class Moves {
         releasedAt,
         bytes: 0,
       });
-    } else if (move !== undefined && this.#host.now() < this.#pausedUntil) {
+    } else if (move !== undefined && this.#isPaused) {
       // A backup waits for moves that are copying, and this one waits for the backup.
       move.state = 'waiting';
       move.progressAt = this.#pausedUntil;
