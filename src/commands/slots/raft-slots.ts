@@ -11,7 +11,7 @@ export const raftSlots: LocalCommand = {
     complexity: 'Depends on the sub-command.',
     syntax:
       '<STATE | LINK host:port | CLAIM slots [slots ...] | MOVE group slots [slots ...] | ' +
-      'CANCEL slots [slots ...] | PAUSE milliseconds | LEAVE node-id | FORGET group | UNSHARD | ' +
+      'CANCEL slots [slots ...] | PAUSE milliseconds [MOVES] | LEAVE node-id | FORGET group | UNSHARD | ' +
       'SEIZE group ACCEPT-DATA-LOSS [ALSO-LOST group [group ...]] | ' +
       'RULE <LIST | ADD | DROP> [PREFIX prefix] [DB index] [SLOT slot] [ZONE zone] | ' +
       'KEEP slots [slots ...] ACCEPT-DATA-LOSS>',

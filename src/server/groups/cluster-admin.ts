@@ -41,7 +41,9 @@ const MYSELF = new ErrorReply("ERR I tried hard but I can't forget myself...");
 const HAS_SLOTS = new ErrorReply(
   "ERR CLUSTER RESET can't be called with master nodes containing keys",
 );
-const BAD_PAUSE = new ErrorReply(`ERR the pause must be 0 to ${MAX_PAUSE} milliseconds`);
+const BAD_PAUSE = new ErrorReply(
+  `ERR the pause must be 0 to ${MAX_PAUSE} milliseconds, and only MOVES may follow`,
+);
 const CANNOT_RESTART = new ErrorReply(
   'ERR a member changes its group by restarting empty. That needs cluster-enabled yes, no raft.peers or ' +
     'raft.init, and any login in its configuration. Use CLUSTER RESET, start it, and add it again',
@@ -72,9 +74,11 @@ export class GroupAdmin implements ClusterAdmin {
     this.#host = host;
     this.#parts = parts;
     new Leaving(host, parts);
-    parts.requests.add('PAUSE', 'operator', 1, (args, done, session) => {
-      const isValid = /^\d+$/.test(args.string(0)) && Number(args.string(0)) <= MAX_PAUSE;
-      if (isValid) parts.moves.pause(Number(args.string(0)), session);
+    parts.requests.add('PAUSE', 'operator', -1, (args, done, session) => {
+      const isForMoves = args.count === 2 && args.is(1, 'MOVES');
+      const isTime = /^\d+$/.test(args.string(0)) && Number(args.string(0)) <= MAX_PAUSE;
+      const isValid = isTime && (args.count === 1 || isForMoves);
+      if (isValid) parts.moves.pause(Number(args.string(0)), isForMoves ? undefined : session);
       done(isValid ? OK : BAD_PAUSE);
     });
     host.events.started.add(() => this.#joinNext());

@@ -108,6 +108,25 @@ t.test('while a group of the source is down, the last cut ages and stays whole',
   t.equal(sites.info().source_sync_full, '1');
 });
 
+t.test('a first copy that waits for a stuck move holds up no write across groups', async (t) => {
+  const sites = new Sites(SEED, [1, 1, 1], [1]);
+  const { source, simulation } = sites;
+  const [, from, to] = source.nodes;
+  sites.write(['MSET', 'b', 1, 'c', 1]);
+  simulation.network.cut(from.machine.name, to.machine.name);
+  new PlainClient(simulation, from, 6379).send('RAFT.SLOTS', 'MOVE', source.id(2), 6000);
+  sites.follow();
+  for (let i = 0; i < 5; i++) {
+    source.pass(500);
+    const start = simulation.now;
+    t.same(sites.write(['MSET', 'b', i, 'c', i]), ['OK']);
+    t.ok(simulation.now - start < 200, `${simulation.now - start} ms`);
+  }
+  t.equal(sites.info().source_state, 'connecting');
+  simulation.network.healAll();
+  t.same(...sites.compared());
+});
+
 t.test('a standby that is locked out says why, and its source has one copy fewer', async (t) => {
   const sites = new Sites(SEED, [1, 1], [1], HTTP);
   const { source, standby } = sites;

@@ -15,6 +15,8 @@ import { bytesIn, Leaders, type Reading, type Request } from './leaders.ts';
 // All in ms.
 /** The longest that writes across groups wait. The pause ends by itself, in case this node dies. */
 const PAUSE = 10_000;
+/** How long moves alone are paused before that, for a batch or an old lock to end. */
+const MAX_DRAINING = 10_000;
 /** How long the pause is put off for snapshots that are being written, since it would outlast them. */
 const PATIENCE = 30_000;
 const QUICK_POLL = 10;
@@ -50,8 +52,8 @@ export class FirstCopy implements ExportedKeys {
   readonly #control: Leaders;
   /** An export belongs to its connection, and holds that up. */
   readonly #exports: Leaders;
-  /** `starting`: the exports are requested, and the pause lasts. */
-  #phase: 'waiting' | 'pausing' | 'starting' | 'running' = 'waiting';
+  /** `draining`: only moves are paused. `starting`: the exports are requested, and the pause lasts. */
+  #phase: 'waiting' | 'draining' | 'pausing' | 'starting' | 'running' = 'waiting';
   #since: number;
   #stillPolls = 0;
   /** The last readings before the exports were requested. */
@@ -134,12 +136,26 @@ export class FirstCopy implements ExportedKeys {
       this.#before = readings;
       if (this.#phase === 'pausing') this.#awaitStill(waited);
       else if (readings.some(({ openFor }) => (openFor ?? 0) >= PAUSE)) this.#fail(RESTLESS);
-      else if (waited >= PATIENCE || readings.every(({ snapshot }) => snapshot === 0)) {
-        this.#phase = 'pausing';
-        this.#since += waited;
-        this.#pause(PAUSE);
-      }
+      else if (this.#phase === 'draining') this.#awaitDrained(waited);
+      else if (waited >= PATIENCE || readings.every(({ snapshot }) => snapshot === 0))
+        this.#beginPause('draining', waited);
     }
+  }
+
+  /** A batch of a move or an old lock may be stuck, so no client is made to wait for them. */
+  #awaitDrained(waited: number): void {
+    const { raftElectionTimeout } = this.#setup.host.settings;
+    const isLate = waited >= MAX_DRAINING;
+    if (this.#before.some(({ isCopying }) => isCopying)) {
+      if (isLate) this.#fail(RESTLESS);
+    } else if (isLate || this.#before.every(({ openFor }) => (openFor ?? 0) < raftElectionTimeout))
+      this.#beginPause('pausing', waited);
+  }
+
+  #beginPause(phase: 'draining' | 'pausing', waited: number): void {
+    this.#phase = phase;
+    this.#since += waited;
+    this.#pause(phase === 'draining' ? [MAX_DRAINING + SLOW_POLL, 'MOVES'] : [PAUSE]);
   }
 
   #awaitStill(waited: number): void {
@@ -154,13 +170,13 @@ export class FirstCopy implements ExportedKeys {
     } else if (waited >= PAUSE) this.#fail(RESTLESS);
   }
 
-  #pause(milliseconds: number): void {
+  #pause(words: readonly (string | number)[]): void {
     for (const group of this.#setup.groups)
-      this.#control.call(group, ['PAUSE', milliseconds], () => {});
+      this.#control.call(group, ['PAUSE', ...words], () => {});
   }
 
   #resume(): void {
-    if (this.#phase === 'pausing' || this.#phase === 'starting') this.#pause(0);
+    if (this.#phase !== 'waiting' && this.#phase !== 'running') this.#pause([0]);
     this.#phase = 'running';
   }
 
