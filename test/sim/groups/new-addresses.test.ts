@@ -80,6 +80,21 @@ t.test('so do servers that have only just heard of each other', async (t) => {
   t.equal(s.move(0, 1, 7), 'OK');
 });
 
+t.test('so do the members of a group whose growth the others have missed', async (t) => {
+  const s = sharded(8, [1, 1]);
+  const { network } = s.simulation;
+  const [stays, leader] = s.nodes;
+  const added = s.start(1).node(0);
+  s.pass(200);
+  network.isolate(stays.machine.name);
+  s.must(added, 'RAFT.CLUSTER', 'JOIN', `${leader.address.host}:6379`);
+  s.pass(3000);
+  restartAt(s, newHosts(s, 1).with(0, stays.address.host));
+  network.healAll();
+  s.pass(DELAY + 8000);
+  t.equal(s.call(stays, 'CLUSTER', 'NODES').match(/10\.1\.0\.\d:6379@.* connected/g)?.length, 2);
+});
+
 t.test('so do the members of a cluster that is not sharded, and it stays so', async (t) => {
   const s = new ShardedCluster(new Simulation({ seed: 4 }));
   s.start(3).form();

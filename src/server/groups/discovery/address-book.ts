@@ -70,6 +70,12 @@ export class AddressBook {
     return servers.length === 0 ? [] : [...servers, ...this.#own];
   }
 
+  /** Whether that Raft cluster runs an active group. False until the slot map is applied. */
+  hasGroupRunBy(clusterId: string): boolean {
+    const records = this.#records ?? [];
+    return records.some(({ status, cluster }) => status === 'active' && cluster === clusterId);
+  }
+
   get #records(): readonly GroupRecord[] | null {
     const { view, isExternal } = this.#store;
     const { replica } = this.#host.node;

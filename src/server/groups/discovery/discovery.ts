@@ -173,7 +173,9 @@ export class Discovery {
     const theirs = readGreeting(text);
     if (isError(theirs)) return theirs;
     const knowsCaller = this.#knows(theirs);
-    const isWelcome = knowsCaller || theirs.isRequested === true;
+    // A new member of another group may not be in the slot map yet.
+    const isOfGroup = theirs.members.some(({ clusterId }) => this.#book.hasGroupRunBy(clusterId));
+    const isWelcome = knowsCaller || isOfGroup || theirs.isRequested === true;
     const own = this.#greeting(isWelcome ? this.#parts.sightings.contacts : []);
     if (own === null) return NO_CLUSTER;
     if (isWelcome) this.#record(theirs);
