@@ -26,8 +26,11 @@ function areFound({ fleet }: Run): boolean {
         .filter(({ name }) => Number.parseInt(name.slice(32), 16) === other.self),
     ].every(({ host }) => host === address.host);
   };
+  const isListed = ({ group, members: [own], address }: Node): boolean =>
+    (group?.leader?.replica.member(own?.self)?.host ?? address.host) === address.host;
   return (
     fleet.groups.every(({ leader }) => leader?.replica?.servesReads) &&
+    fleet.nodes.filter(({ isWitness }) => isWitness).every(isListed) &&
     members.every((node) => members.every((other) => knows(node, other)))
   );
 }
