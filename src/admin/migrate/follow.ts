@@ -138,10 +138,11 @@ export async function follow(
     });
     if (!(error instanceof Broken || error instanceof SourceError)) throw error;
     await new Promise<void>((resolve) => sink.sync(resolve));
-    const problem = `cannot follow ${name}: ${error.message}`;
-    if (refusesLogin(error))
-      throw new AdminError(login.password === '' ? `${problem}: ${login.hint}` : problem);
-    sources.failed();
+    const isRefused = refusesLogin(error);
+    const hint = isRefused && login.password === '' ? `: ${login.hint}` : '';
+    const problem = `cannot follow ${name}: ${error.message}${hint}`;
+    sources.failed(isRefused);
+    if (isRefused && sources.isLockedOut) throw new AdminError(problem);
     sources.hasAnswered ||= link.hasWastedFile || isBusy(error);
     if (!sources.hasAnswered && sources.haveAllFailed) throw new AdminError(problem);
     if (told.get(name) !== problem) tools.error(`balsa-admin: WARNING: ${problem}`);

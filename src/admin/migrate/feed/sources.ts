@@ -15,6 +15,8 @@ export class Sources {
   #tries = 0;
   /** Since a stream has last begun. */
   #failures = 0;
+  /** The addresses whose last attempt since then has ended with a refused login. */
+  readonly #refusing: Set<string> = new Set();
 
   /** `known`: the cluster of the archive that is continued. */
   constructor(given: readonly Address[], known: Origin | null) {
@@ -37,12 +39,20 @@ export class Sources {
     return this.#failures >= this.#all.length;
   }
 
+  /** One refusal proves nothing, because a node that is empty or has been removed knows no users. */
+  get isLockedOut(): boolean {
+    return this.haveAllFailed && 2 * this.#refusing.size > this.#all.length;
+  }
+
   began(): void {
     this.hasAnswered = true;
     this.#failures = 0;
+    this.#refusing.clear();
   }
 
-  failed(): void {
+  failed(isLoginRefused: boolean): void {
+    if (isLoginRefused) this.#refusing.add(addressText(this.current));
+    else this.#refusing.delete(addressText(this.current));
     this.#tries++;
     this.#failures++;
   }
