@@ -2,6 +2,7 @@ import { followState, phaseOf } from '../../commands/follow/state.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { countSlots, formatRanges } from '../../slots/ranges.ts';
 import type { FeedStatus, ReplicaStatus, ReplicationStatus } from '../../status/types.ts';
+import { groupTime } from '../replication/group-time.ts';
 import type { StatusSource } from './source.ts';
 
 const MAX_LISTED_REPLICAS = 64;
@@ -38,8 +39,8 @@ export function replicationStatus(source: StatusSource): ReplicationStatus | nul
   };
 }
 
-function ageOf({ world }: StatusSource, time: number | null): number | null {
-  return time === null ? null : Math.max(0, Math.round(world.clock.wall() - time)) / 1000;
+function ageOf(source: StatusSource, time: number | null): number | null {
+  return time === null ? null : Math.max(0, Math.round(groupTime(source) - time)) / 1000;
 }
 
 export function feedStatus(source: StatusSource): FeedStatus {

@@ -73,6 +73,43 @@ t.test('an archive follows its source to a new group, and outlasts the first', a
   }
 });
 
+for (const error of [-10_000, 10_000])
+  t.test(`an archive has the right times if its node's clock is off by ${error} ms`, async (t) => {
+    const { sites, source, machine, pass, archive } = start([3, 1]);
+    const follower = source.groups[0].nodes.find((node) => node !== source.leader(0));
+    follower.machine.stepWallClock(error);
+    await pass(3000);
+    const tool = await archive('all', follower);
+    const written = new Map();
+    for (let i = 0; i < 4; i++) {
+      sites.write(['MSET', 'a', i, 'b', i]);
+      await pass(1500);
+      written.set(Math.floor(machine.world.clock.wall() / 1000), i);
+      await pass(2500);
+    }
+    const { cutAgeSeconds } = follower.server.status.read().feed.replicas[0];
+    t.ok(cutAgeSeconds > 0 && cutAgeSeconds < 2, `the last cut is ${cutAgeSeconds} s old`);
+    for (const [until, i] of written)
+      t.equal(Number(tool.restored(until).database(0).peek('a')), i);
+  });
+
+t.test('an archive ends only if most nodes refuse its login', async (t) => {
+  const { source, pass, archive } = start([3]);
+  const [given] = source.nodes;
+  const tool = await archive('all', given);
+  const lockOut = async (nodes) => {
+    tool.kill();
+    for (const node of nodes) source.must(node, 'CONFIG', 'SET', 'requirepass', 'other');
+    tool.start(given.address);
+    await pass(3000);
+  };
+  await lockOut([given]);
+  t.match(tool.lines.slice(-2), [/WARNING: .*NOAUTH/, /^Following/]);
+  t.equal(tool.failure, null);
+  await lockOut(source.nodes.slice(1));
+  t.match(tool.failure?.message, /NOAUTH/);
+});
+
 t.test('import refuses a missing or foreign part by name', async (t) => {
   const { sites, source, pass, archive, restore } = start([1, 1]);
   for (const [i, node] of source.nodes.entries())

@@ -6,6 +6,7 @@ import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { listIn, textIn } from '../../groups/calls/own-commands.ts';
 import type { Done } from '../../groups/host.ts';
 import type { FeedHost } from '../feed/feed-entries.ts';
+import { groupTime } from '../group-time.ts';
 import { type FeedFacts, GAP } from './feed-requests.ts';
 
 /** Election timeouts that a group gets to answer. */
@@ -18,7 +19,7 @@ export type Request = readonly [name: string, ...words: (string | number)[]];
 /** A leader's answer to `OPEN` or `READ`. */
 export interface Reading extends FeedFacts {
   readonly bytes: Buffer;
-  /** What must be added to its times, so that they are by this node's clock. */
+  /** What must be added to its times, so that they are by the clocks of this node's group. */
   readonly shift: number;
 }
 
@@ -72,13 +73,12 @@ export class Leaders {
    * there is any.
    */
   read(requests: ReadonlyMap<string, Request>, done: (all: Reading[] | ErrorReply) => void): void {
-    const { clock } = this.#host.world;
-    const sentAt = clock.wall();
+    const sentAt = groupTime(this.#host);
     fanOut<[string, Request], Reading | ErrorReply>(
       [...requests],
       ([group, request], answer) =>
         this.ask(group, request, (reply) =>
-          answer(isError(reply) ? reply : readingOf(reply, sentAt, clock.wall())),
+          answer(isError(reply) ? reply : readingOf(reply, sentAt, groupTime(this.#host))),
         ),
       (answers) => {
         const all = [...answers.values()];

@@ -8,6 +8,7 @@ import { type ErrorReply, isError } from '../../../resp/reply.ts';
 import { formatRanges } from '../../../slots/ranges.ts';
 import { coverageFor } from '../cluster/coverage.ts';
 import type { ExportFacts, ExportRun } from '../files/export-run.ts';
+import { groupTime } from '../group-time.ts';
 import { Outflow } from './outflow.ts';
 import { ReplicaConnection } from './replica-connection.ts';
 
@@ -96,7 +97,7 @@ export class ReplicaLink extends ReplicaConnection<{ readonly time: number }> {
       this.drop(`it is ${outflow.unsent} bytes behind (client-output-buffer-limit)`);
     const isCurrent = this.phase === 'online' && replica.leader !== NO_NODE;
     if (isCurrent && wishes.coverage?.scope === 'cluster')
-      this.expect({ time: sourceTime(replica.keyspace) ?? host.world.clock.wall() });
+      this.expect({ time: sourceTime(replica.keyspace) ?? groupTime(host) });
   }
 
   override closed(): void {
