@@ -6,6 +6,7 @@ import { loseVolume } from '../bootstrap/peers-cluster.ts';
 import { FakeSource } from '../follow/fake-source.ts';
 import { HTTP, Web } from '../http/support.ts';
 import { PlainClient } from '../standalone/plain-client.ts';
+import { CERTIFICATES } from '../swarm/clients/tls.ts';
 import { ACCOUNTS, contentOfAll, Sites, site, sumOf } from './sites.ts';
 
 const KEYS = Array.from({ length: 200 }, (_, i) => ['SET', `key:${i}`, i]);
@@ -125,6 +126,15 @@ t.test('a first copy that waits for a stuck move holds up no write across groups
   t.equal(sites.info().source_state, 'connecting');
   simulation.network.healAll();
   t.same(...sites.compared());
+});
+
+t.test('a standby that greets a TLS port in plain text is told what to set', async (t) => {
+  const tls = Object.entries({ ...CERTIFICATES, 'tls-port': '6380' });
+  const options = tls.flatMap(([name, value]) => [`--${name}`, value]);
+  const sites = new Sites(SEED, [1], [1], options, []);
+  sites.follow(0, { host: sites.source.nodes[0].address.host, port: 6380 });
+  sites.source.pass(1000);
+  t.match(sites.info().source_problem, /if that is a TLS port, set tls-replication yes/);
 });
 
 t.test('a standby that is locked out says why, and its source has one copy fewer', async (t) => {

@@ -125,6 +125,7 @@ export class SourceLink implements SourceEvents {
       },
       this,
     );
+    let hasData = false;
     this.#socket = world.network.connect(
       { ...address, tls: settings.tlsReplication },
       {
@@ -133,11 +134,17 @@ export class SourceLink implements SourceEvents {
           protocol.greet();
         },
         data: (chunk) => {
+          hasData = true;
           this.heardAt = host.now();
           if (this.failure === null) this.#attempt(() => protocol.receive(chunk));
           this.#schedule();
         },
-        closed: (error) => this.#disconnect(error?.message ?? 'it has closed the connection'),
+        closed: (error) => {
+          // A TLS port closes on a plain greeting, without a word.
+          const mayNeedTls = this.#isConnected && !hasData && !settings.tlsReplication;
+          const hint = mayNeedTls ? ' (if that is a TLS port, set tls-replication yes)' : '';
+          this.#disconnect(`${error?.message ?? 'it has closed the connection'}${hint}`);
+        },
       },
     );
   }
