@@ -60,6 +60,8 @@ export class Connection {
   #hasFailed = false;
   #isStandalone = false;
   #usedAt = 0;
+  /** Which process of its node it has connected to. */
+  #life = 0;
   /** The WATCH commands since its last EXEC. */
   #watches: Words[] = [];
   /** Counts its connections. */
@@ -130,6 +132,7 @@ export class Connection {
     this.#watches = [];
     this.number++;
     this.#usedAt = this.#run.now;
+    this.#life = node.machine.lives;
     const { requirepass } = node.settings;
     const login = requirepass === undefined ? ['PING'] : ['AUTH', requirepass];
     const results = await this.#exchange([login, ...asTool, ...(greeting?.() ?? [])], {
@@ -183,6 +186,7 @@ export class Connection {
       expects,
       wasRedirected: results.some(isMoved),
       usedAt: this.#usedAt,
+      isOrphaned: node.machine.lives !== this.#life,
     };
     this.#usedAt = run.now;
     if (expects === 'all') return results;

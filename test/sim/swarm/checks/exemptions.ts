@@ -120,6 +120,13 @@ export const EXEMPTIONS: readonly Exemption[] = [
     applies: ({ run, node, context, end }) =>
       run.availability.wasNodeDown({ node, start: context.usedAt, end }),
   },
+  {
+    name: 'connection to a former process',
+    reason:
+      "A client that was cut off gets the old process's last replies, and then the end of the connection.",
+    errors: /^NO-REPLY connection closed/,
+    applies: ({ context }) => context.isOrphaned === true,
+  },
 
   // What the operator has chosen.
   {

@@ -23,6 +23,8 @@ export interface Context {
   readonly wasRedirected: boolean;
   /** When its connection last had a reply. */
   readonly usedAt: number;
+  /** Its node has restarted since its connection was opened. */
+  readonly isOrphaned?: boolean;
   readonly expects: Expected | undefined;
   /** The commands that it depends on: those before it in its pipeline, and an earlier WATCH. */
   readonly earlier?: readonly Words[];
