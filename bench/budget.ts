@@ -1,6 +1,6 @@
 import { asLogIndex, asUnixMs } from '../src/base/ids.ts';
 import { Prng } from '../src/base/prng.ts';
-import type { Budget } from '../src/commands/budget.ts';
+import type { Budget } from '../src/budget/budget.ts';
 import type { DataCommand } from '../src/commands/command.ts';
 import { CommandTable } from '../src/commands/command-table.ts';
 import { dataCommands } from '../src/commands/data-commands.ts';

@@ -29,7 +29,10 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   status: ['base'],
   keyspace: ['base', 'slots'],
   lua: ['base', 'resp'],
-  commands: ['base', 'resp', 'slots', 'keyspace', 'lua'],
+  budget: ['resp'],
+  geo: ['base', 'resp'],
+  search: ['base', 'resp', 'slots', 'keyspace', 'lua', 'budget', 'geo'],
+  commands: ['base', 'resp', 'slots', 'keyspace', 'lua', 'budget', 'geo', 'search'],
   world: ['base', 'raftlog', 'lua'],
   client: ['base', 'resp', 'world'],
   config: ['base', 'resp', 'slots', 'keyspace', 'commands'],
@@ -73,6 +76,9 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   'main.ts': ['base', 'world', 'replica', 'threads.ts', 'keepalive.ts'],
 };
 
+/** A room that may import `commands` may also import these, which commands are built on. */
+const WITH_COMMANDS: readonly string[] = ['budget', 'geo', 'search'];
+
 /** The folders and files of `src/server`: each imports only those before it. Unlisted files come last. */
 const SERVER_LAYERS: readonly string[] = [
   'schemas',
@@ -106,7 +112,9 @@ const UNSIMULATED: readonly string[] = ['raftlog', 'world', 'library'];
 /** A tool does one thing after another, and may wait for it; and it formats dates for people. */
 const ADMIN_MAY: readonly string[] = ['Promise', 'await', 'Date'];
 
-const PURE = ['base', 'raft', 'resp', 'slots', 'status', 'keyspace', 'lua', 'commands'];
+const PURE = ['base', 'raft', 'resp', 'slots', 'status', 'keyspace', 'lua', 'commands'].concat(
+  WITH_COMMANDS,
+);
 
 /** Files that wrap a deterministic library function, and what each may use to load it. */
 const DETERMINISTIC: Readonly<Record<string, readonly string[]>> = {
@@ -196,6 +204,7 @@ rule('rooms import only what is below them', () =>
     const allowed = room === 'raftlog' ? [] : (ROOMS[room] ?? []);
     return file.importedFiles
       .filter((other) => roomOf(other) !== room && !allowed.includes(roomOf(other)))
+      .filter((other) => !(allowed.includes('commands') && WITH_COMMANDS.includes(roomOf(other))))
       .map((other) => `${file.path} imports ${other}`);
   }),
 );

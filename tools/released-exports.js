@@ -5,6 +5,26 @@
 
 /** Released modules of dist/src whose exports have moved, and where to. */
 export const MOVED = [
+  ['commands/budget', '../budget/budget.js'],
+  ...['double-double', 'geo-args', 'geohash', 'shape', 'trigonometry'].map((name) => [
+    `commands/geo/${name}`,
+    `../../geo/${name}.js`,
+  ]),
+  ...[
+    ...['errors', 'info', 'request', 'results', 'schema', 'terms', 'vectors', 'words'],
+    ...['extract', 'fields', 'indexes', 'large-fields', 'search-index'].map(
+      (name) => `contents/${name}`,
+    ),
+    ...['conditions', 'matcher', 'parser', 'ranking', 'scanner', 'search', 'syntax'].map(
+      (name) => `query/${name}`,
+    ),
+    ...['column', 'dictionary', 'id-sets', 'kernels', 'postings', 'sorted-ids', 'vector-rows'].map(
+      (name) => `tables/${name}`,
+    ),
+  ].map((name) => [
+    `commands/search/${name}`,
+    `${name.includes('/') ? '../' : ''}../../search/${name}.js`,
+  ]),
   ['commands/load/source-command', '../search/replication/changes.js'],
   ['keyspace/keyspace', './active-expiry.js'],
   ['library/options', './command-line.js'],

@@ -1,7 +1,7 @@
 import { asUnixMs, type LogIndex, NO_INDEX, type UnixMs } from '../base/ids.ts';
 import { Prng } from '../base/prng.ts';
+import { Budget, DEFAULT_ENTRY_BYTES } from '../budget/budget.ts';
 import type { Database, Keyspace } from '../keyspace/keyspace.ts';
-import { Budget, DEFAULT_ENTRY_BYTES } from './budget.ts';
 import type { RunContext, Stopwatch } from './command.ts';
 
 const TWO_TO_32 = 4294967296;

@@ -2,11 +2,11 @@ import { assert } from '../base/assert.ts';
 import type { FeatureLevel } from '../base/feature-level.ts';
 import type { UnixMs } from '../base/ids.ts';
 import type { Prng } from '../base/prng.ts';
+import type { Budget } from '../budget/budget.ts';
 import type { TypeName } from '../keyspace/collection.ts';
 import type { Database, Keyspace } from '../keyspace/keyspace.ts';
 import type { Args } from '../resp/args.ts';
 import type { ErrorReply, Reply } from '../resp/reply.ts';
-import type { Budget } from './budget.ts';
 import type { EffectWriter, Word } from './feed/effect-writer.ts';
 import type {
   Copies,

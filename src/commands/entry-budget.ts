@@ -1,6 +1,6 @@
 import { FIRST_LEVEL } from '../base/feature-level.ts';
+import { type Budget, DEFAULT_ENTRY_BYTES, MIN_ENTRY_BYTES } from '../budget/budget.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { type Budget, DEFAULT_ENTRY_BYTES, MIN_ENTRY_BYTES } from './budget.ts';
 
 /** A share is what the leader grants through the log, a sixteenth of its heap: these are half of it. */
 const SHARES = 8;

@@ -5,7 +5,7 @@ export const SYNTAX_ERROR: ErrorReply = new ErrorReply('ERR syntax error');
 export const NOT_AN_INTEGER: ErrorReply = new ErrorReply(
   'ERR value is not an integer or out of range',
 );
-export const NOT_A_FLOAT: ErrorReply = new ErrorReply('ERR value is not a valid float');
+export { NOT_A_FLOAT } from '../resp/numbers.ts';
 export const WRONG_TYPE: ErrorReply = new ErrorReply(
   'WRONGTYPE Operation against a key holding the wrong kind of value',
 );

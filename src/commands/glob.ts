@@ -1,4 +1,4 @@
-import { Budget } from './budget.ts';
+import { Budget } from '../budget/budget.ts';
 
 /** Redis gives up on patterns with more stars than this. */
 const MAX_STARS = 1000;

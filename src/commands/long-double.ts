@@ -1,4 +1,4 @@
-import type { Budget } from './budget.ts';
+import type { Budget } from '../budget/budget.ts';
 
 /**
  * The 80-bit floating point of x86, in which Redis computes INCRBYFLOAT and HINCRBYFLOAT: a 64-bit

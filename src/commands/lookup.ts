@@ -1,8 +1,8 @@
+import type { Budget } from '../budget/budget.ts';
 import type { Collection } from '../keyspace/collection.ts';
 import type { Database } from '../keyspace/database.ts';
 import { TABLE_BYTES } from '../keyspace/types/costs.ts';
 import type { ErrorReply } from '../resp/reply.ts';
-import type { Budget } from './budget.ts';
 import type { RunContext } from './command.ts';
 import { WRONG_TYPE } from './errors.ts';
 

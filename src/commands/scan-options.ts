@@ -1,9 +1,9 @@
 import { FIRST_LEVEL } from '../base/feature-level.ts';
+import type { Budget } from '../budget/budget.ts';
 import { SCAN_POSITIONS } from '../keyspace/tables/key-table.ts';
 import type { Args } from '../resp/args.ts';
 import { ErrorReply, isError } from '../resp/reply.ts';
 import { readNumber } from './args.ts';
-import type { Budget } from './budget.ts';
 import type { RunContext } from './command.ts';
 import { SYNTAX_ERROR } from './errors.ts';
 import { Glob } from './glob.ts';

@@ -1,11 +1,11 @@
 import type { UnixMs } from '../base/ids.ts';
 import type { Prng } from '../base/prng.ts';
+import type { Budget } from '../budget/budget.ts';
 import type { Database, Keyspace } from '../keyspace/keyspace.ts';
 import { MESSAGE_BYTES } from '../keyspace/outbox.ts';
 import type { Args } from '../resp/args.ts';
 import { MAX_REPLY_BYTES, replyBytes } from '../resp/encoder.ts';
 import { type Reply, WaitReply } from '../resp/reply.ts';
-import type { Budget } from './budget.ts';
 import type { DataCommand, Rights, RunContext, ScriptNode, Stopwatch } from './command.ts';
 import { runRecorded } from './feed/recorder.ts';
 import { READ_ONLY } from './follow/state.ts';

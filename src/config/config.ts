@@ -1,6 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { Ownership } from '../base/ownership.ts';
-import { localBudget } from '../commands/budget.ts';
+import { localBudget } from '../budget/budget.ts';
 import { Glob, globMatches } from '../commands/glob.ts';
 import { Renames } from '../commands/policy/renames.ts';
 import { maxDatabases } from '../keyspace/database-count.ts';

@@ -1,5 +1,5 @@
 import { type FeatureLevel, NEWEST_LEVEL } from '../base/feature-level.ts';
-import { Overspent } from '../commands/budget.ts';
+import { Overspent } from '../budget/budget.ts';
 import type { LoadSize } from '../commands/load/local-replication.ts';
 import { loadLibrary, PART_FIRST, PART_LAST, WHOLE } from '../commands/load/piece.ts';
 import { buildValue, builtValue } from '../keyspace/rdb/build.ts';

@@ -1,5 +1,5 @@
 import { asUnixMs } from '../base/ids.ts';
-import { refusalOf } from '../commands/budget.ts';
+import { refusalOf } from '../budget/budget.ts';
 import { arityError } from '../commands/command-table.ts';
 import { resolveForSource } from '../commands/follow/source-stream.ts';
 import {

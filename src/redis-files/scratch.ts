@@ -1,7 +1,7 @@
 import type { FeatureLevel } from '../base/feature-level.ts';
 import { asLogIndex, asUnixMs, type UnixMs } from '../base/ids.ts';
 import { Prng } from '../base/prng.ts';
-import { Budget, DEFAULT_ENTRY_BYTES } from '../commands/budget.ts';
+import { Budget, DEFAULT_ENTRY_BYTES } from '../budget/budget.ts';
 import type { RunContext } from '../commands/command.ts';
 import type { CommandTable } from '../commands/command-table.ts';
 import { wholeTable } from '../commands/whole-table.ts';

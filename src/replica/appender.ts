@@ -1,6 +1,6 @@
 import { FOURTH_LEVEL } from '../base/feature-level.ts';
 import { advance, type LogIndex, type MonotonicMs, NO_TERM, type Term } from '../base/ids.ts';
-import { entryBytesFor } from '../commands/budget.ts';
+import { entryBytesFor } from '../budget/budget.ts';
 import { DataLimitsWatch } from '../commands/limits/watch.ts';
 import { NODE_LIMITS } from '../commands/stream/node-limits.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';

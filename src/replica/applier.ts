@@ -12,9 +12,9 @@ import {
   type Term,
   type UnixMs,
 } from '../base/ids.ts';
+import { refusalOf } from '../budget/budget.ts';
 import { runAs } from '../commands/acl/internal-users.ts';
 import { ApplyContext } from '../commands/apply-context.ts';
-import { refusalOf } from '../commands/budget.ts';
 import type { DataCommand, LocalCommand, Stopwatch } from '../commands/command.ts';
 import type { CommandTable } from '../commands/command-table.ts';
 import { SLOT_LOCKED } from '../commands/cross-group/scope.ts';

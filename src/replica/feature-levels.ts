@@ -1,6 +1,6 @@
 import { type FeatureLevel, FIRST_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
 import { type LogIndex, NO_INDEX, NO_TERM, type NodeId, type Term } from '../base/ids.ts';
-import { entryBytesFor } from '../commands/budget.ts';
+import { entryBytesFor } from '../budget/budget.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Raft } from '../raft/raft.ts';
 import type { World } from '../world/world.ts';

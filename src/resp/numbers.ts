@@ -3,6 +3,8 @@
  * spelling gives `undefined`, and the caller chooses the error.
  */
 
+import { ErrorReply } from './reply.ts';
+
 const MINUS = 45;
 const ZERO = 48;
 const MIN_INT64 = -(2n ** 63n);
@@ -137,3 +139,5 @@ function layOut(value: number): string {
   const fraction = digits.length > 1 ? `.${digits.slice(1)}` : '';
   return `${sign}${digits[0]}${fraction}e${exponent < 0 ? '-' : '+'}${distance}`;
 }
+
+export const NOT_A_FLOAT: ErrorReply = new ErrorReply('ERR value is not a valid float');

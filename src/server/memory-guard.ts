@@ -1,4 +1,4 @@
-import { entryBytesFor } from '../commands/budget.ts';
+import { entryBytesFor } from '../budget/budget.ts';
 import { OOM } from '../commands/errors.ts';
 import type { ErrorReply } from '../resp/reply.ts';
 import type { MemoryUse, ProcessFacts } from '../world/world.ts';

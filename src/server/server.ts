@@ -1,7 +1,7 @@
 import { AssertionError } from '../base/assert.ts';
 import { type LogIndex, type MonotonicMs, NO_INDEX, type Term } from '../base/ids.ts';
 import type { Logger } from '../base/logger.ts';
-import { Overspent } from '../commands/budget.ts';
+import { Overspent } from '../budget/budget.ts';
 import type { CommandTable } from '../commands/command-table.ts';
 import { wholeTable } from '../commands/whole-table.ts';
 import type { Place } from '../config/address.ts';

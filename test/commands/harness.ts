@@ -1,6 +1,6 @@
 import { asLogIndex, asUnixMs, type UnixMs } from '../../src/base/ids.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { Budget, DEFAULT_ENTRY_BYTES, refusalOf } from '../../src/commands/budget.ts';
+import { Budget, DEFAULT_ENTRY_BYTES, refusalOf } from '../../src/budget/budget.ts';
 import type { DataCommand } from '../../src/commands/command.ts';
 import { arityError, CommandTable } from '../../src/commands/command-table.ts';
 import { dataCommands } from '../../src/commands/data-commands.ts';

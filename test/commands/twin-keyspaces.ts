@@ -1,6 +1,6 @@
 import { asLogIndex, asUnixMs, type UnixMs } from '../../src/base/ids.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { Budget, Overspent, refusalOf } from '../../src/commands/budget.ts';
+import { Budget, Overspent, refusalOf } from '../../src/budget/budget.ts';
 import { arityError, CommandTable } from '../../src/commands/command-table.ts';
 import { dataCommands } from '../../src/commands/data-commands.ts';
 import { internalCommands } from '../../src/commands/internal-commands.ts';

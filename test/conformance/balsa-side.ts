@@ -1,6 +1,6 @@
 import { asLogIndex, type LogIndex, type UnixMs } from '../../src/base/ids.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { Budget } from '../../src/commands/budget.ts';
+import { Budget } from '../../src/budget/budget.ts';
 import type {
   Command,
   DataCommand,

@@ -1,6 +1,6 @@
 import { asLogIndex, asUnixMs } from '../../src/base/ids.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { Budget, refusalOf } from '../../src/commands/budget.ts';
+import { Budget, refusalOf } from '../../src/budget/budget.ts';
 import { arityError } from '../../src/commands/command-table.ts';
 import { beginEntry } from '../../src/commands/entry-budget.ts';
 import { wholeTable } from '../../src/commands/whole-table.ts';

@@ -79,7 +79,7 @@ export const TESTS_WITHOUT_A_SOURCE: readonly string[] = [
 export const JSON_PARSERS: Readonly<Record<string, number>> = {
   'src/base/peer-json/read.ts': 1,
   // Clients' documents and requests.
-  'src/commands/search/contents/extract.ts': 1,
+  'src/search/contents/extract.ts': 1,
   'src/keyspace/json/values.ts': 1,
   'src/server/http/http-port.ts': 1,
   // What this node has written itself, and its own package.
@@ -101,8 +101,9 @@ export const JSON_PARSERS: Readonly<Record<string, number>> = {
   'src/commands/load/staged-libraries.ts': 1,
   'src/commands/load/state.ts': 1,
   'src/commands/scripting/libraries.ts': 2,
-  'src/commands/search/catalog.ts': 2,
-  'src/commands/search/contents/search-index.ts': 1,
+  'src/commands/search/catalog.ts': 1,
+  'src/search/catalog.ts': 1,
+  'src/search/contents/search-index.ts': 1,
   'src/commands/search/replication/changes.ts': 1,
   'src/commands/search/replication/notes.ts': 2,
   'src/commands/slots/carried-keys.ts': 1,

@@ -1,6 +1,6 @@
-import { DEFAULT_STOP_WORDS } from '../../commands/search/terms.ts';
 import { printable, quoted } from '../../redis-files/problem.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
+import { DEFAULT_STOP_WORDS } from '../../search/terms.ts';
 import { type Client, fieldsOf, listOf, textOf } from '../connection.ts';
 
 /** What an index does, by the name of each aspect. */

@@ -1,6 +1,6 @@
 import { SECOND_LEVEL } from '../../base/feature-level.ts';
+import { Budget, DEFAULT_ENTRY_BYTES, Overspent } from '../../budget/budget.ts';
 import type { Args } from '../../resp/args.ts';
-import { Budget, DEFAULT_ENTRY_BYTES, Overspent } from '../budget.ts';
 import { aclCategories } from '../categories.ts';
 import type { Command, CommandLookup, KeySpec, PrefixUse } from '../command.ts';
 import { isAbove } from '../command-table.ts';

@@ -1,8 +1,8 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { Keyspace } from '../../keyspace/keyspace.ts';
 import { RawString } from '../../keyspace/string/raw-string.ts';
-import { LARGE_STRING_BYTES, textOf } from '../../keyspace/string/value.ts';
-import { isString } from '../../keyspace/value.ts';
+import { storedText } from '../../keyspace/string/stored-text.ts';
+import { LARGE_STRING_BYTES } from '../../keyspace/string/value.ts';
 import type { CommandLookup } from '../command.ts';
 import { noteChange } from '../definitions/stamps.ts';
 import { level1Stored } from '../level-1/acl-rules.ts';
@@ -26,10 +26,7 @@ const MAX_CHANGED_USERS = 1024;
 /** The key that {@link hasUsers} found last. It mostly still exists, which saves the search. */
 let lastFound: string = PREFIX + DEFAULT_USER;
 
-export function storedText({ programs }: Keyspace, key: string): string | undefined {
-  const value = programs.peek(key);
-  return value !== undefined && isString(value) ? textOf(value) : undefined;
-}
+export { storedText };
 
 export function keepText({ programs }: Keyspace, key: string, text: string, changes = 1): void {
   programs.set(key, text.length > LARGE_STRING_BYTES ? RawString.ofText(text) : text, changes);

@@ -1,8 +1,8 @@
+import type { Budget } from '../../budget/budget.ts';
 import { BloomFilter } from '../../keyspace/bloom/filter.ts';
 import { ItemHashes } from '../../keyspace/bloom/item-hashes.ts';
 import type { Args } from '../../resp/args.ts';
 import { BooleanReply, ErrorReply, isError } from '../../resp/reply.ts';
-import type { Budget } from '../budget.ts';
 import type { DataCommand, RunContext } from '../command.ts';
 import { readAs } from '../lookup.ts';
 

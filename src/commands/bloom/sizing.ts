@@ -1,3 +1,4 @@
+import type { Budget } from '../../budget/budget.ts';
 import { BloomFilter, FILTER_BYTES } from '../../keyspace/bloom/filter.ts';
 import { encodeHeader } from '../../keyspace/bloom/header.ts';
 import {
@@ -12,7 +13,6 @@ import {
 } from '../../keyspace/bloom/layout.ts';
 import { HIGHEST_LIMITS } from '../../keyspace/limits.ts';
 import { ErrorReply } from '../../resp/reply.ts';
-import type { Budget } from '../budget.ts';
 import type { Call, RunContext } from '../command.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { type Items, spendItems } from './common.ts';

@@ -1,9 +1,9 @@
+import { localBudget } from '../../budget/budget.ts';
 import type { SlotKeys } from '../../keyspace/tables/slot-keys.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { readNumber } from '../args.ts';
-import { localBudget } from '../budget.ts';
 import type { LocalCommand, LocalContext } from '../command.ts';
 
 const INVALID_SLOT: ErrorReply = new ErrorReply('ERR Invalid slot');

@@ -1,9 +1,9 @@
 /** What differs for the steps of pipelines: see "Pipelines" in slots/commit/SPEC.md. */
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { Overspent } from '../../budget/budget.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { replyBytes } from '../../resp/encoder.ts';
 import type { Reply } from '../../resp/reply.ts';
-import { Overspent } from '../budget.ts';
 import type { PartHead, PartStep } from './format.ts';
 
 /** A write's answer of this size is always sent. That of a read may be refused, which does no harm. */

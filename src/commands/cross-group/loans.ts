@@ -3,11 +3,11 @@
 import { assert } from '../../base/assert.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { Overspent } from '../../budget/budget.ts';
 import { Keyspace } from '../../keyspace/keyspace.ts';
 import { applyMovedKeys, MovedKeys } from '../../keyspace/transfer/moved-keys.ts';
 import { keyBytes } from '../../keyspace/weight.ts';
 import type { Timing } from '../../slots/commit/time.ts';
-import { Overspent } from '../budget.ts';
 import type { RunContext } from '../command.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { filterOf } from '../scan-options.ts';

@@ -3,6 +3,7 @@
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { refusalOf } from '../../budget/budget.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Journal } from '../../keyspace/undo/journal.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
@@ -11,7 +12,6 @@ import { type Claim, NO_SLOTS } from '../../slots/commit/lock-table.ts';
 import { type Span, timesIn } from '../../slots/commit/time.ts';
 import { without } from '../../slots/ranges.ts';
 import { served } from '../../slots/state.ts';
-import { refusalOf } from '../budget.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import type { CommandTable } from '../command-table.ts';
 import { OOM } from '../errors.ts';

@@ -1,10 +1,10 @@
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { Overspent } from '../../budget/budget.ts';
 import type { Scope } from '../../keyspace/cross-group.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Value } from '../../keyspace/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
-import { Overspent } from '../budget.ts';
 import type { DataCommand, RunContext } from '../command.ts';
 import { readScanOptions } from '../scan-options.ts';
 import { keysOfCommand } from '../slots/keys-of.ts';

@@ -1,9 +1,9 @@
 import type { UnixMs } from '../../base/ids.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import { Prng } from '../../base/prng.ts';
+import { DEFAULT_ENTRY_BYTES, refusalOf } from '../../budget/budget.ts';
 import { Journal } from '../../keyspace/undo/journal.ts';
 import { OK, type Reply, WaitReply } from '../../resp/reply.ts';
-import { DEFAULT_ENTRY_BYTES, refusalOf } from '../budget.ts';
 import type { RunContext, Stopwatch } from '../command.ts';
 import { runUncharged, StepContext } from '../step.ts';
 import { isBounded } from '../transactions/bounded.ts';

@@ -1,9 +1,9 @@
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
+import { refusalOf } from '../../budget/budget.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
-import { refusalOf } from '../budget.ts';
 import type { DataCommand, RunContext } from '../command.ts';
 import { arityError, type CommandTable, LevelError } from '../command-table.ts';
 import { beginEntry } from '../entry-budget.ts';

@@ -1,11 +1,11 @@
+import { readPosition } from '../../geo/geo-args.ts';
+import { scoreAt } from '../../geo/geohash.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { coordinates } from '../feed/number-effects.ts';
 import { type AddRequest, runZadd } from '../sorted-set/zadd.ts';
-import { readPosition } from './geo-args.ts';
-import { scoreAt } from './geohash.ts';
 
 /** `GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]`. */
 function parseGeoadd(args: Args): AddRequest | ErrorReply {

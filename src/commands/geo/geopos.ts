@@ -1,3 +1,6 @@
+import { readUnit } from '../../geo/geo-args.ts';
+import { geohashOf, positionOf } from '../../geo/geohash.ts';
+import { distanceBetween } from '../../geo/shape.ts';
 import { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
@@ -5,10 +8,7 @@ import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { readAs } from '../lookup.ts';
-import { readUnit } from './geo-args.ts';
-import { geohashOf, positionOf } from './geohash.ts';
 import { distanceReply, positionReply } from './replies.ts';
-import { distanceBetween } from './shape.ts';
 
 interface MembersRequest {
   readonly key: string;

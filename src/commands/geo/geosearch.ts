@@ -1,3 +1,4 @@
+import { positionOf } from '../../geo/geohash.ts';
 import { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
@@ -7,7 +8,6 @@ import { findAs, readAs } from '../lookup.ts';
 import { sorted } from '../sorted-set/combine.ts';
 import { Elements } from '../sorted-set/replies.ts';
 import { storeSet } from '../sorted-set/store.ts';
-import { positionOf } from './geohash.ts';
 import { distanceReply, positionReply } from './replies.ts';
 import { type Found, search } from './search.ts';
 import { type Answer, parseSearch, type SearchForm, type SearchRequest } from './search-request.ts';

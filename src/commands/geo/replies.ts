@@ -1,5 +1,5 @@
+import type { Position } from '../../geo/geohash.ts';
 import { DoubleReply, type Reply } from '../../resp/reply.ts';
-import type { Position } from './geohash.ts';
 
 /** Decimal places of coordinates and of distances. */
 const COORDINATE_PLACES = 17;

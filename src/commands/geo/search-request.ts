@@ -1,11 +1,11 @@
+import { readBox, readCircle, readPosition } from '../../geo/geo-args.ts';
+import type { Position } from '../../geo/geohash.ts';
+import type { Extent } from '../../geo/shape.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
-import { readBox, readCircle, readPosition } from './geo-args.ts';
-import type { Position } from './geohash.ts';
 import type { Wanted } from './search.ts';
-import type { Extent } from './shape.ts';
 
 /**
  * A search as its arguments describe it. Redis reads them only after it has looked up the key, and

@@ -1,7 +1,7 @@
+import type { Budget } from '../../budget/budget.ts';
+import { type Position, positionOf, scoresOf } from '../../geo/geohash.ts';
+import { cellsAround, Gauge, type Shape } from '../../geo/shape.ts';
 import type { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
-import type { Budget } from '../budget.ts';
-import { type Position, positionOf, scoresOf } from './geohash.ts';
-import { cellsAround, Gauge, type Shape } from './shape.ts';
 
 export interface Found {
   readonly member: string;

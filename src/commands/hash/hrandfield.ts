@@ -1,10 +1,10 @@
 import type { Prng } from '../../base/prng.ts';
+import type { Budget } from '../../budget/budget.ts';
 import { HashValue } from '../../keyspace/hash/value.ts';
 import { MAX_STRING_BYTES } from '../../keyspace/string/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, PairsReply, type Reply } from '../../resp/reply.ts';
 import { readInteger } from '../args.ts';
-import type { Budget } from '../budget.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { readAs } from '../lookup.ts';

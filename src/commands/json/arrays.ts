@@ -1,3 +1,4 @@
+import { charsOf } from '../../budget/budget.ts';
 import { addition, insertion, removals, replacement } from '../../keyspace/json/edits.ts';
 import { JsonError } from '../../keyspace/json/error.ts';
 import { parseJson } from '../../keyspace/json/parse.ts';
@@ -7,7 +8,6 @@ import { areEqual } from '../../keyspace/json/values.ts';
 import { HIGHEST_LIMITS } from '../../keyspace/limits.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
-import { charsOf } from '../budget.ts';
 import type { DataCommand } from '../command.ts';
 import { jsonRead, jsonWrite, readIndex, readTarget, type Target } from './define.ts';
 import type { Draft } from './draft.ts';

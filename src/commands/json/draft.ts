@@ -1,10 +1,10 @@
+import type { Budget } from '../../budget/budget.ts';
 import { type Edit, JsonDocument } from '../../keyspace/json/document.ts';
 import { coalesce, outermost } from '../../keyspace/json/edits.ts';
 import { JsonError } from '../../keyspace/json/error.ts';
 import { MAX_PAGE_CHARS } from '../../keyspace/json/paged-text.ts';
 import { type Parsed, parseJson, tooDeep } from '../../keyspace/json/parse.ts';
 import { type DataLimits, HIGHEST_LIMITS } from '../../keyspace/limits.ts';
-import type { Budget } from '../budget.ts';
 import type { RunContext } from '../command.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { asDocument } from './matches.ts';

@@ -1,10 +1,11 @@
 /** The option FPHA of JSON.SET, which gives arrays of floats the precision of a narrower type. */
+
+import type { Budget } from '../../budget/budget.ts';
 import { flat } from '../../keyspace/flat.ts';
 import { excerpt, JsonError } from '../../keyspace/json/error.ts';
 import type { Parsed } from '../../keyspace/json/parse.ts';
 import { stringEnd } from '../../keyspace/json/scan.ts';
 import { floatText, isWhole } from '../../keyspace/json/values.ts';
-import type { Budget } from '../budget.ts';
 
 export interface FloatType {
   readonly name: string;

@@ -1,3 +1,4 @@
+import { charsOf } from '../../budget/budget.ts';
 import { JsonDocument } from '../../keyspace/json/document.ts';
 import { JsonError } from '../../keyspace/json/error.ts';
 import { type JsonPath, LEGACY_ROOT, parsePath } from '../../keyspace/json/path.ts';
@@ -5,7 +6,6 @@ import { quote } from '../../keyspace/json/values.ts';
 import type { Args } from '../../resp/args.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
-import { charsOf } from '../budget.ts';
 import type { DataCommand, RunContext } from '../command.ts';
 import { jsonRead } from './define.ts';
 import { checkReplyLength, type Layout, layOut } from './layout.ts';

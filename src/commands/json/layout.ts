@@ -1,6 +1,6 @@
+import type { Budget } from '../../budget/budget.ts';
 import { JsonError } from '../../keyspace/json/error.ts';
 import { stringEnd } from '../../keyspace/json/scan.ts';
-import type { Budget } from '../budget.ts';
 
 /** What JSON.GET puts before a line for each level, at the end of a line, and after a colon. */
 export interface Layout {

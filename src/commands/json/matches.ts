@@ -1,3 +1,4 @@
+import type { Budget } from '../../budget/budget.ts';
 import type { Kind } from '../../keyspace/json/chars.ts';
 import { JsonDocument } from '../../keyspace/json/document.ts';
 import { excerpt, JsonError } from '../../keyspace/json/error.ts';
@@ -5,7 +6,6 @@ import type { JsonPath } from '../../keyspace/json/path.ts';
 import type { JsonNode, JsonReader } from '../../keyspace/json/reader.ts';
 import { type Miss, Selector } from '../../keyspace/json/select.ts';
 import type { Value } from '../../keyspace/value.ts';
-import type { Budget } from '../budget.ts';
 import type { RunContext } from '../command.ts';
 import { WRONG_TYPE } from '../errors.ts';
 

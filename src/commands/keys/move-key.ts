@@ -1,7 +1,7 @@
+import type { Budget } from '../../budget/budget.ts';
 import type { Database } from '../../keyspace/database.ts';
 import { typeOf } from '../../keyspace/types/registry.ts';
 import { copyOf, type Value } from '../../keyspace/value.ts';
-import type { Budget } from '../budget.ts';
 
 export interface Place {
   readonly db: Database;

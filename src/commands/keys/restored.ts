@@ -1,8 +1,8 @@
+import type { Budget } from '../../budget/budget.ts';
 import { typeOfDecoded } from '../../keyspace/rdb/build.ts';
 import { holdsModuleValue, readDump } from '../../keyspace/rdb/dump.ts';
 import { Allowance } from '../../keyspace/rdb/malformed.ts';
 import type { RdbValue } from '../../keyspace/rdb/rdb-value.ts';
-import type { Budget } from '../budget.ts';
 
 /**
  * The value of a payload, or the payload itself if its value takes much more memory: that is

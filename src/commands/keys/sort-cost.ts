@@ -1,7 +1,7 @@
+import type { Budget } from '../../budget/budget.ts';
 import { RawString } from '../../keyspace/string/raw-string.ts';
 import { lengthOf, type StringValue } from '../../keyspace/string/value.ts';
 import type { Value } from '../../keyspace/value.ts';
-import type { Budget } from '../budget.ts';
 import { SharedTexts } from '../shared-texts.ts';
 import type { Lookup } from './sort-pattern.ts';
 

@@ -1,3 +1,4 @@
+import type { Budget } from '../../budget/budget.ts';
 import { ListValue } from '../../keyspace/list/value.ts';
 import { SetValue } from '../../keyspace/set/value.ts';
 import { lengthOf, type StringValue, textOf } from '../../keyspace/string/value.ts';
@@ -6,7 +7,6 @@ import type { Args } from '../../resp/args.ts';
 import { MAX_BULK_BYTES } from '../../resp/parser-limits.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
-import type { Budget } from '../budget.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { scopeOf } from '../cross-group/scope.ts';
 import { STRING_TOO_LONG, SYNTAX_ERROR, WRONG_TYPE } from '../errors.ts';

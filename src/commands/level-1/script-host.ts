@@ -1,9 +1,9 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { Overspent } from '../../budget/budget.ts';
 import type { ScriptHost } from '../../lua/redis-library.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, PONG, type Reply } from '../../resp/reply.ts';
 import { readInt32 } from '../args.ts';
-import { Overspent } from '../budget.ts';
 import type { CommandLookup, DataCommand, RunContext } from '../command.ts';
 import { arityError, isAbove } from '../command-table.ts';
 import { DATABASE_OUT_OF_RANGE, OOM } from '../errors.ts';

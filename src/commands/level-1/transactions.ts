@@ -1,5 +1,5 @@
+import { Overspent, refusalOf } from '../../budget/budget.ts';
 import type { ErrorReply, Reply } from '../../resp/reply.ts';
-import { Overspent, refusalOf } from '../budget.ts';
 import type { RunContext } from '../command.ts';
 import { SharedTexts } from '../shared-texts.ts';
 import { StepContext } from '../step.ts';

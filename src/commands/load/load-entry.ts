@@ -1,10 +1,10 @@
 import { unreachable } from '../../base/assert.ts';
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { refusalOf } from '../../budget/budget.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, MapReply, OK, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
-import { refusalOf } from '../budget.ts';
 import { type CommandLookup, type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { FLUSH_LIBRARIES, noteChange, noteFlush } from '../definitions/stamps.ts';
 import { SYNTAX_ERROR } from '../errors.ts';

@@ -1,6 +1,6 @@
+import { localBudget } from '../../budget/budget.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
-import { localBudget } from '../budget.ts';
 import type { ContainerCommand, LocalCommand, LocalContext } from '../command.ts';
 import { Glob } from '../glob.ts';
 import { helpCommand, tooManyArguments } from '../help.ts';

@@ -1,3 +1,4 @@
+import { type Budget, Overspent } from '../../budget/budget.ts';
 import type { Database } from '../../keyspace/keyspace.ts';
 import { isString } from '../../keyspace/value.ts';
 import type { Args } from '../../resp/args.ts';
@@ -9,7 +10,6 @@ import {
   type Reply,
   SetReply,
 } from '../../resp/reply.ts';
-import { type Budget, Overspent } from '../budget.ts';
 import type { Step } from '../step.ts';
 
 // What a command charges only has to stop one call that is far too large. A script is held to two

@@ -1,10 +1,10 @@
+import type { Budget } from '../../budget/budget.ts';
 import { crc64 } from '../../keyspace/rdb/crc64.ts';
 import { Allowance, Malformed } from '../../keyspace/rdb/malformed.ts';
 import { RDB_VERSION_7_0 } from '../../keyspace/rdb/rdb-type.ts';
 import { Reader } from '../../keyspace/rdb/reader.ts';
 import { TooLarge, Writer } from '../../keyspace/rdb/writer.ts';
 import { ErrorReply } from '../../resp/reply.ts';
-import type { Budget } from '../budget.ts';
 
 /** Before the code of each library. */
 const RDB_FUNCTION = 245;

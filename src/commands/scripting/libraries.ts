@@ -1,9 +1,9 @@
+import type { Budget } from '../../budget/budget.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { RawString } from '../../keyspace/string/raw-string.ts';
 import { LARGE_STRING_BYTES, textOf } from '../../keyspace/string/value.ts';
 import { isString, type Value } from '../../keyspace/value.ts';
 import { type FunctionFacts, functionKey } from '../../lua/functions.ts';
-import type { Budget } from '../budget.ts';
 import { ProgramMemo } from '../program-memo.ts';
 
 /** What keys of `keyspace.programs` begin with; scripts are there too. */

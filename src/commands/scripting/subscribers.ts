@@ -1,9 +1,9 @@
+import { Budget, DEFAULT_ENTRY_BYTES, Overspent } from '../../budget/budget.ts';
 import { HashValue } from '../../keyspace/hash/value.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Message } from '../../keyspace/outbox.ts';
 import { OK, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
-import { Budget, DEFAULT_ENTRY_BYTES, Overspent } from '../budget.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { Glob } from '../glob.ts';
 import type { SubscriptionKind } from '../pubsub/kinds.ts';

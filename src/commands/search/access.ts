@@ -1,13 +1,13 @@
+import { IndexUsage } from '../../budget/index-usage.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { indexesOf } from '../../search/contents/indexes.ts';
+import { documentLimit, indexLimit, isUnlimited, UNLIMITED } from '../../search/contents/limits.ts';
+import type { SearchIndex } from '../../search/contents/search-index.ts';
+import { refuse } from '../../search/errors.ts';
+import type { Schema } from '../../search/schema.ts';
 import type { RunContext } from '../command.ts';
 import { SLOT_LOCKED } from '../cross-group/scope.ts';
 import { INDEX, resolveIndex } from './catalog.ts';
-import { IndexUsage } from './contents/index-usage.ts';
-import { indexesOf } from './contents/indexes.ts';
-import { documentLimit, indexLimit, isUnlimited, UNLIMITED } from './contents/limits.ts';
-import type { SearchIndex } from './contents/search-index.ts';
-import { refuse } from './errors.ts';
-import type { Schema } from './schema.ts';
 
 const BUILD_STEPS_PER_KEY = 20_000;
 /** An entry that creates an index and uses it must build it without a break. */

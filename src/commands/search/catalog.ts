@@ -1,44 +1,24 @@
-/** The definitions of indexes and their aliases: keys of the system keyspace, which all groups share. */
+/** Changes the definitions of indexes and their aliases. */
 
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { isError } from '../../resp/reply.ts';
-import { keepText, storedText } from '../acl/stored-users.ts';
+import { catalogItems, ITEMS } from '../../search/catalog.ts';
+import { refuse, replying } from '../../search/errors.ts';
+import { ALIAS, INDEX, SEARCH_ITEM } from '../../search/item-names.ts';
+import { readSchema } from '../../search/schema.ts';
+import { keepText } from '../acl/stored-users.ts';
 import { scopeOf } from '../cross-group/scope.ts';
 import { areTexts } from '../cross-group/terms-check.ts';
 import { noteChange } from '../definitions/stamps.ts';
-import { refuse, replying } from './errors.ts';
-import { ALIAS, INDEX, SEARCH_ITEM } from './item-names.ts';
-import { readSchema } from './schema.ts';
 
-export { ALIAS, INDEX, SEARCH_ITEM };
-
-/** Lists those keys, sorted, as a JSON array. Absent if there are none. */
-const ITEMS = 'search-items';
+export { catalogVersion, hasIndexes, namesOf, resolveIndex } from '../../search/catalog.ts';
+export { ALIAS, catalogItems, INDEX, SEARCH_ITEM };
 
 /** Of indexes, and of aliases. Every write is compared with the prefixes of each index. */
 const MAX_NAMES = 1024;
 const MAX_NAME_BYTES = 512;
 /** The list of all names is rewritten. */
 export const CHANGE_STEPS = 500_000;
-
-export function catalogItems(keyspace: Keyspace): string[] {
-  return JSON.parse(storedText(keyspace, ITEMS) ?? '[]');
-}
-
-export function hasIndexes({ programs }: Keyspace): boolean {
-  return programs.has(ITEMS);
-}
-
-/** The last entry that has changed a definition or an alias; 0 if none exists. */
-export function catalogVersion({ programs }: Keyspace): number {
-  return Math.max(0, programs.version(ITEMS));
-}
-
-export function namesOf(keyspace: Keyspace, kind: typeof INDEX | typeof ALIAS): string[] {
-  return catalogItems(keyspace)
-    .filter((item) => item.startsWith(kind))
-    .map((item) => item.slice(kind.length));
-}
 
 /** Refuses a name that is too long, or one too many beside the existing `names`. */
 export function checkName(name: string, names: readonly string[], kind: string = INDEX): void {
@@ -48,13 +28,6 @@ export function checkName(name: string, names: readonly string[], kind: string =
     refuse(
       `ERR there are already ${MAX_NAMES} ${kind === INDEX ? 'indexes' : 'aliases'}. Drop one first`,
     );
-}
-
-/** The name of the index with this name or alias. */
-export function resolveIndex(keyspace: Keyspace, name: string): string | undefined {
-  if (keyspace.programs.has(INDEX + name)) return name;
-  const target = storedText(keyspace, ALIAS + name);
-  return target !== undefined && keyspace.programs.has(INDEX + target) ? target : undefined;
 }
 
 /** Sets or deletes an item without stamping it. */

@@ -1,7 +1,7 @@
 import type { Reply } from '../../resp/reply.ts';
+import { replying } from '../../search/errors.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
-import { replying } from './errors.ts';
 
 /** Both functions may throw a `SearchError`. */
 interface Declaration<Request> extends Omit<DataCommand, 'group' | 'parse' | 'run' | 'blocking'> {

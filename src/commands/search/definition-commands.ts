@@ -1,5 +1,8 @@
 import { typeName } from '../../keyspace/value.ts';
 import { OK, type Reply, SetReply } from '../../resp/reply.ts';
+import { INDEX_EXISTS, refuse, UNKNOWN_INDEX } from '../../search/errors.ts';
+import { readSchema, type Schema } from '../../search/schema.ts';
+import { unknownArgument, Words } from '../../search/words.ts';
 import { storedText } from '../acl/stored-users.ts';
 import type { DataCommand, RunContext } from '../command.ts';
 import { results } from '../feed/key-effects.ts';
@@ -20,9 +23,6 @@ import {
   resolveIndex,
 } from './catalog.ts';
 import { searchCommand } from './declare.ts';
-import { INDEX_EXISTS, refuse, UNKNOWN_INDEX } from './errors.ts';
-import { readSchema, type Schema } from './schema.ts';
-import { unknownArgument, Words } from './words.ts';
 
 function define(
   { keyspace, budget }: RunContext,

@@ -5,20 +5,26 @@ import { Malformed, readPeerJson } from '../../base/peer-json/read.ts';
 import { replyBytes } from '../../resp/encoder.ts';
 import { parseDouble } from '../../resp/numbers.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { indexesOf } from '../../search/contents/indexes.ts';
+import type { SearchIndex } from '../../search/contents/search-index.ts';
+import { noSuchIndex, refuse, replying, UNKNOWN_INDEX } from '../../search/errors.ts';
+import { type Counts, countsOf, infoReply } from '../../search/info.ts';
+import { parseQuery } from '../../search/query/parser.ts';
+import { Search } from '../../search/query/search.ts';
+import type { Filter } from '../../search/query/syntax.ts';
+import { SearchRequest } from '../../search/request.ts';
+import {
+  type LoadedHit,
+  type Pair,
+  pageOf,
+  searchReply,
+  sortKeyText,
+} from '../../search/results.ts';
+import { readSchema } from '../../search/schema.ts';
 import type { DataCommand, RunContext } from '../command.ts';
 import { bringUpToDate, currentIndex, type IndexUse } from './access.ts';
 import { catalogVersion, resolveIndex } from './catalog.ts';
-import { indexesOf } from './contents/indexes.ts';
-import type { SearchIndex } from './contents/search-index.ts';
 import { searchCommand } from './declare.ts';
-import { noSuchIndex, refuse, replying, UNKNOWN_INDEX } from './errors.ts';
-import { type Counts, countsOf, infoReply } from './info.ts';
-import { parseQuery } from './query/parser.ts';
-import { Search } from './query/search.ts';
-import type { Filter } from './query/syntax.ts';
-import { SearchRequest } from './request.ts';
-import { type LoadedHit, type Pair, pageOf, searchReply, sortKeyText } from './results.ts';
-import { readSchema } from './schema.ts';
 
 /** An answer is one string, in which a byte may take six. */
 const MAX_ANSWER_BYTES: number = 80 * 1024 ** 2;

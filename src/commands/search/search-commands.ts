@@ -1,3 +1,8 @@
+import { noSuchIndex, refuse, UNKNOWN_INDEX } from '../../search/errors.ts';
+import { countsOf, infoReply } from '../../search/info.ts';
+import { Search } from '../../search/query/search.ts';
+import { SearchRequest } from '../../search/request.ts';
+import { pageOf, searchReply } from '../../search/results.ts';
 import type { Command, DataCommand } from '../command.ts';
 import { currentIndex, requireAllKeys } from './access.ts';
 import { resolveIndex } from './catalog.ts';
@@ -11,11 +16,6 @@ import {
   ftDropIndex,
   ftList,
 } from './definition-commands.ts';
-import { noSuchIndex, refuse, UNKNOWN_INDEX } from './errors.ts';
-import { countsOf, infoReply } from './info.ts';
-import { Search } from './query/search.ts';
-import { SearchRequest } from './request.ts';
-import { pageOf, searchReply } from './results.ts';
 
 const ftSearch: DataCommand = searchCommand({
   name: 'ft.search',

@@ -1,5 +1,5 @@
+import { localBudget } from '../../budget/budget.ts';
 import { ErrorReply, NULL_ARRAY, OK, type Reply, SimpleString } from '../../resp/reply.ts';
-import { localBudget } from '../budget.ts';
 import { isAlive } from '../cluster/layout.ts';
 import type { ContainerCommand, LocalCommand, LocalContext } from '../command.ts';
 import { Glob } from '../glob.ts';

@@ -1,8 +1,8 @@
+import type { Budget } from '../../budget/budget.ts';
 import type { DataLimits } from '../../keyspace/limits.ts';
 import { SetValue } from '../../keyspace/set/value.ts';
 import type { KeyHash } from '../../keyspace/tables/key-hash.ts';
 import { everyScattered } from '../../keyspace/tables/scatter.ts';
-import type { Budget } from '../budget.ts';
 
 /** The sets of an operation in the order of their keys; undefined: no such key, so empty. */
 export type Sources = readonly (SetValue | undefined)[];

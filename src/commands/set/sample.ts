@@ -1,5 +1,5 @@
 import type { Prng } from '../../base/prng.ts';
-import type { Budget } from '../budget.ts';
+import type { Budget } from '../../budget/budget.ts';
 
 /** Up to this fraction of all numbers, those drawn are remembered; beyond it, all are shuffled. */
 const SPARSE_PART = 1 / 3;

@@ -1,6 +1,6 @@
+import type { Budget } from '../../budget/budget.ts';
 import type { KeyHash } from '../../keyspace/tables/key-hash.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
-import type { Budget } from '../budget.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { verbatim } from '../feed/key-effects.ts';
 import { weights } from '../feed/number-effects.ts';

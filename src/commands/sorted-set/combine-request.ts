@@ -1,3 +1,4 @@
+import type { Budget } from '../../budget/budget.ts';
 import { SetValue } from '../../keyspace/set/value.ts';
 import { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
 import type { Value } from '../../keyspace/value.ts';
@@ -5,7 +6,6 @@ import type { Args } from '../../resp/args.ts';
 import { parseDouble } from '../../resp/numbers.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
-import type { Budget } from '../budget.ts';
 import { SYNTAX_ERROR, WRONG_TYPE } from '../errors.ts';
 import { SharedValues } from '../shared-texts.ts';
 import { type Aggregate, type Source, sourceOf } from './combine.ts';

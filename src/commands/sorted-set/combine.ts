@@ -1,9 +1,9 @@
+import { type Budget, charsOf } from '../../budget/budget.ts';
 import { SetValue } from '../../keyspace/set/value.ts';
 import type { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
 import { Entries, MEMBER_WORDS } from '../../keyspace/tables/entries.ts';
 import type { KeyHash } from '../../keyspace/tables/key-hash.ts';
 import { KeyTable } from '../../keyspace/tables/key-table.ts';
-import { type Budget, charsOf } from '../budget.ts';
 import { Elements } from './replies.ts';
 
 /** How two scores of the same member become one. */

@@ -1,7 +1,7 @@
+import type { Budget } from '../../budget/budget.ts';
 import type { Columns, Span } from '../../keyspace/sorted-set/range.ts';
 import type { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
 import { DoubleReply, PairsReply, type Reply } from '../../resp/reply.ts';
-import type { Budget } from '../budget.ts';
 
 /** Bytes per element in a reply. */
 export const MEMBER_BYTES = 16;

@@ -1,5 +1,5 @@
+import { charsOf } from '../../budget/budget.ts';
 import { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
-import { charsOf } from '../budget.ts';
 import type { RunContext } from '../command.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { oweForm } from '../lookup.ts';

@@ -1,8 +1,8 @@
+import { charsOf } from '../../budget/budget.ts';
 import { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
 import type { Args } from '../../resp/args.ts';
 import { DoubleReply, ErrorReply, isError, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
-import { charsOf } from '../budget.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { verbatim } from '../feed/key-effects.ts';

@@ -1,7 +1,7 @@
+import type { Budget } from '../../budget/budget.ts';
 import { type Consumer, countUp } from '../../keyspace/stream/group.ts';
 import type { StreamId } from '../../keyspace/stream/id.ts';
 import type { Reply } from '../../resp/reply.ts';
-import type { Budget } from '../budget.ts';
 import type { StreamAndGroup } from './lookup.ts';
 import { entryReply, spendEntry } from './replies.ts';
 

@@ -1,7 +1,7 @@
+import type { Budget } from '../../budget/budget.ts';
 import type { StreamCursor } from '../../keyspace/stream/cursor.ts';
 import { formatId, type StreamId } from '../../keyspace/stream/id.ts';
 import { MapReply, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
-import type { Budget } from '../budget.ts';
 
 export function idReply(id: StreamId): string {
   return formatId(id.ms, id.seq);

@@ -1,10 +1,10 @@
+import type { Budget } from '../../budget/budget.ts';
 import { type Consumer, type ConsumerGroup, UNKNOWN_READ } from '../../keyspace/stream/group.ts';
 import { MAX_ID, type StreamId } from '../../keyspace/stream/id.ts';
 import type { Stream } from '../../keyspace/stream/stream.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, MapReply, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
-import type { Budget } from '../budget.ts';
 import { subcommandError } from './errors.ts';
 import type { StreamAndGroup } from './lookup.ts';
 import { chargedEntry, entryReply, idReply } from './replies.ts';

@@ -1,10 +1,10 @@
+import type { Budget } from '../../budget/budget.ts';
 import { flat } from '../../keyspace/flat.ts';
 import { narrow } from '../../keyspace/integer-text.ts';
 import { integerOf, lengthOf, type StringValue } from '../../keyspace/string/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { DoubleReply, ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readInteger } from '../args.ts';
-import type { Budget } from '../budget.ts';
 import { NOT_A_FLOAT, NOT_AN_INTEGER } from '../errors.ts';
 import {
   addLongDoubles,

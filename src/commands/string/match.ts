@@ -1,10 +1,10 @@
 import { xxh3 } from '../../base/xxh3.ts';
+import type { Budget } from '../../budget/budget.ts';
 import { RawString } from '../../keyspace/string/raw-string.ts';
 import { lengthOf, type StringValue, textOf } from '../../keyspace/string/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import { readValue } from '../args.ts';
-import type { Budget } from '../budget.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 
 /** A condition on the string at a key: what it, or its digest, is compared with. */

@@ -1,9 +1,9 @@
+import { DEFAULT_ENTRY_BYTES, refusalOf } from '../../budget/budget.ts';
 import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
 import { Journal } from '../../keyspace/undo/journal.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
-import { DEFAULT_ENTRY_BYTES, refusalOf } from '../budget.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { arityError, type CommandTable } from '../command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';

@@ -1,5 +1,4 @@
 import { ALIAS, INDEX } from '../../commands/search/catalog.ts';
-import { unsupported as refuseFeature, replying } from '../../commands/search/errors.ts';
 import {
   applyChange,
   type Catalog,
@@ -15,6 +14,7 @@ import { ModuleReader } from '../../keyspace/rdb/module.ts';
 import type { RdbModule } from '../../keyspace/rdb/rdb-value.ts';
 import type { Args } from '../../resp/args.ts';
 import { isError } from '../../resp/reply.ts';
+import { unsupported as refuseFeature, replying } from '../../search/errors.ts';
 import { type Leniency, type Place, printable, quoted, unsupported } from '../problem.ts';
 import { readSavedIndexes } from './redisearch.ts';
 

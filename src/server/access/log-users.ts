@@ -1,8 +1,8 @@
 import { payloadStart, recordKind } from '../../../raftlog/index.ts';
 import { Prng } from '../../base/prng.ts';
+import { localBudget } from '../../budget/budget.ts';
 import { USER_COMMAND } from '../../commands/acl/internal-users.ts';
 import { copyUsers } from '../../commands/acl/stored-users.ts';
-import { localBudget } from '../../commands/budget.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { DEFINITIONS, mergeUsers } from '../../commands/definitions/merge.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';

@@ -1,7 +1,7 @@
 import { asUnixMs, laterOf, type UnixMs } from '../../base/ids.ts';
 import { Prng } from '../../base/prng.ts';
+import { Budget, Overspent, readBytesFor } from '../../budget/budget.ts';
 import { runAs } from '../../commands/acl/internal-users.ts';
-import { Budget, Overspent, readBytesFor } from '../../commands/budget.ts';
 import type { DataCommand, RunContext, ScriptNode, Stopwatch } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { isPing } from '../../commands/cross-group/format.ts';

@@ -1,4 +1,4 @@
-import { Budget, DEFAULT_ENTRY_BYTES, Overspent } from '../../commands/budget.ts';
+import { Budget, DEFAULT_ENTRY_BYTES, Overspent } from '../../budget/budget.ts';
 import { Glob } from '../../commands/glob.ts';
 
 /** For comparing one channel with one pattern: about 10 ms. Hostile ones match nothing. */

@@ -1,6 +1,6 @@
 import { laterOf } from '../../base/ids.ts';
 import { Prng } from '../../base/prng.ts';
-import { Budget, Overspent, readBytesFor } from '../../commands/budget.ts';
+import { Budget, Overspent, readBytesFor } from '../../budget/budget.ts';
 import type {
   DataCommand,
   LocalCommand,

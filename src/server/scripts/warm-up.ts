@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { Prng } from '../../base/prng.ts';
-import { Budget } from '../../commands/budget.ts';
+import { Budget } from '../../budget/budget.ts';
 import { wholeTable } from '../../commands/whole-table.ts';
 import { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';

@@ -1,12 +1,12 @@
 import type { DataCommand } from '../../commands/command.ts';
 import { programOf } from '../../commands/scripting/calls.ts';
 import { hasIndexes } from '../../commands/search/catalog.ts';
-import { indexesOf } from '../../commands/search/contents/indexes.ts';
-import type { SearchIndex } from '../../commands/search/contents/search-index.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
+import { indexesOf } from '../../search/contents/indexes.ts';
+import type { SearchIndex } from '../../search/contents/search-index.ts';
 import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
 import { lockWaitTime } from '../groups/cross-group/lock-queue.ts';
 import type { Shared } from '../node/shared.ts';

@@ -1,4 +1,4 @@
-import { Budget, refusalOf } from '../../commands/budget.ts';
+import { Budget, refusalOf } from '../../budget/budget.ts';
 import { Postponed } from '../../commands/local.ts';
 import { replyBytes } from '../../resp/encoder.ts';
 import { type ErrorReply, isError, NO_REPLY, type Reply } from '../../resp/reply.ts';

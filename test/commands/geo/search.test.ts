@@ -1,9 +1,9 @@
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
-import { Budget } from '../../../src/commands/budget.ts';
-import { type Position, positionOf, scoreAt } from '../../../src/commands/geo/geohash.ts';
+import { Budget } from '../../../src/budget/budget.ts';
 import { search, type Wanted } from '../../../src/commands/geo/search.ts';
-import { distanceBetween, Gauge, type Shape } from '../../../src/commands/geo/shape.ts';
+import { type Position, positionOf, scoreAt } from '../../../src/geo/geohash.ts';
+import { distanceBetween, Gauge, type Shape } from '../../../src/geo/shape.ts';
 import { SortedSet } from '../../../src/keyspace/sorted-set/sorted-set.ts';
 import { KeyHash } from '../../../src/keyspace/tables/key-hash.ts';
 

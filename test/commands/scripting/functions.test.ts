@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import t from 'tap';
 import { asLogIndex, asUnixMs } from '../../../src/base/ids.ts';
 import { Prng } from '../../../src/base/prng.ts';
-import { Budget, refusalOf } from '../../../src/commands/budget.ts';
+import { Budget, refusalOf } from '../../../src/budget/budget.ts';
 import { arityError } from '../../../src/commands/command-table.ts';
 import { wholeTable } from '../../../src/commands/whole-table.ts';
 import { digest } from '../../../src/keyspace/digest.ts';

@@ -1,7 +1,7 @@
 import type { FeatureLevel } from '../../../src/base/feature-level.ts';
 import { asLogIndex, asUnixMs } from '../../../src/base/ids.ts';
 import { Prng } from '../../../src/base/prng.ts';
-import { Budget, refusalOf } from '../../../src/commands/budget.ts';
+import { Budget, refusalOf } from '../../../src/budget/budget.ts';
 import type { CommandTable } from '../../../src/commands/command-table.ts';
 import { wholeTable } from '../../../src/commands/whole-table.ts';
 import { Keyspace } from '../../../src/keyspace/keyspace.ts';

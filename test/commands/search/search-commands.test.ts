@@ -1,6 +1,6 @@
 import t from 'tap';
+import { blob } from '../../search/model.ts';
 import { Harness, plain } from '../harness.ts';
-import { blob } from './model.ts';
 
 const utf8 = (text) => Buffer.from(text).latin1Slice();
 

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
-import { Budget } from '../../../src/commands/budget.ts';
+import { Budget } from '../../../src/budget/budget.ts';
 import {
   difference,
   differenceList,

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { Budget } from '../../../src/commands/budget.ts';
+import { Budget } from '../../../src/budget/budget.ts';
 import {
   type CombineForm,
   parseCombine,

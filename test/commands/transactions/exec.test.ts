@@ -1,5 +1,5 @@
 import t from 'tap';
-import { entryBytesFor } from '../../../src/commands/budget.ts';
+import { entryBytesFor } from '../../../src/budget/budget.ts';
 import { digest } from '../../../src/keyspace/digest.ts';
 import { Store } from '../../keyspace/store.ts';
 import { plain } from '../harness.ts';

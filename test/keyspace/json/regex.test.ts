@@ -1,6 +1,6 @@
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
-import { Budget } from '../../../src/commands/budget.ts';
+import { Budget } from '../../../src/budget/budget.ts';
 import { JsonError } from '../../../src/keyspace/json/error.ts';
 import { UNMETERED } from '../../../src/keyspace/json/meter.ts';
 import { Regex } from '../../../src/keyspace/json/regex.ts';

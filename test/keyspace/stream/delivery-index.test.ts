@@ -1,6 +1,6 @@
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
-import { Budget } from '../../../src/commands/budget.ts';
+import { Budget } from '../../../src/budget/budget.ts';
 import { ConsumerGroup, UNKNOWN_READ } from '../../../src/keyspace/stream/group.ts';
 import { MIN_ID } from '../../../src/keyspace/stream/id.ts';
 import { IdTable } from '../../../src/keyspace/stream/id-table.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { entryBytesFor } from '../../../src/commands/budget.ts';
+import { entryBytesFor } from '../../../src/budget/budget.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { SimCluster } from '../sim-cluster.ts';
 

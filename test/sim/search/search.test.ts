@@ -1,9 +1,9 @@
 import { deepStrictEqual } from 'node:assert';
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
-import { indexesOf } from '../../../src/commands/search/contents/indexes.ts';
-import { SearchIndex } from '../../../src/commands/search/contents/search-index.ts';
-import { creation, randomSearch, randomWrite, scan } from '../../commands/search/model.ts';
+import { indexesOf } from '../../../src/search/contents/indexes.ts';
+import { SearchIndex } from '../../../src/search/contents/search-index.ts';
+import { creation, randomSearch, randomWrite, scan } from '../../search/model.ts';
 import { exec, pipeline, threeGroups } from '../cross-group/three-groups.ts';
 import { scene } from '../scene.ts';
 import { PlainClient, STANDALONE } from '../standalone/plain-client.ts';

@@ -1,9 +1,9 @@
 /** What a source's commands do to definitions. Each may come twice, and none deletes a document. */
 import type { Args } from '../../../resp/args.ts';
+import { excerpt, refuse, unsupported } from '../../../search/errors.ts';
+import { readSchema } from '../../../search/schema.ts';
+import { unknownArgument, Words } from '../../../search/words.ts';
 import { ALIAS, checkName, INDEX } from '../catalog.ts';
-import { excerpt, refuse, unsupported } from '../errors.ts';
-import { readSchema } from '../schema.ts';
-import { unknownArgument, Words } from '../words.ts';
 import { noteIn, wordsOfNote } from './notes.ts';
 
 export type CatalogChange =

@@ -3,11 +3,11 @@ import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { demand } from '../../../keyspace/rdb/malformed.ts';
 import { OK } from '../../../resp/reply.ts';
+import { replying } from '../../../search/errors.ts';
 import { keepText, storedText } from '../../acl/stored-users.ts';
 import { type DataCommand, dataCommand } from '../../command.ts';
 import { namesWith } from '../../definitions/stamps.ts';
 import { CHANGE_STEPS, catalogItems, changeItem, isSearchItem, namesOf } from '../catalog.ts';
-import { replying } from '../errors.ts';
 import {
   applyChange,
   type Catalog,

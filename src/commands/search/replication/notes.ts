@@ -5,10 +5,10 @@
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { Args } from '../../../resp/args.ts';
+import { ALIAS, INDEX } from '../../../search/item-names.ts';
 import { storedText } from '../../acl/stored-users.ts';
 import { areTexts } from '../../cross-group/terms-check.ts';
 import type { EffectWriter } from '../../feed/effect-writer.ts';
-import { ALIAS, INDEX } from '../item-names.ts';
 
 /** The name of the auxiliary fields. With a space, it also begins the message of such a PING. */
 export const NOTE_NAME = 'balsa-search';

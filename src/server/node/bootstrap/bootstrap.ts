@@ -1,7 +1,7 @@
 import { requireSupported } from '../../../base/feature-level.ts';
 import { asNodeId, NO_NODE, type NodeId } from '../../../base/ids.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import { entryBytesFor } from '../../../commands/budget.ts';
+import { entryBytesFor } from '../../../budget/budget.ts';
 import type { ProbeRequest } from '../../../commands/local.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { maxDatabases } from '../../../keyspace/database-count.ts';

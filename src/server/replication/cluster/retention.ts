@@ -1,4 +1,4 @@
-import { MIN_ENTRY_BYTES } from '../../../commands/budget.ts';
+import { MIN_ENTRY_BYTES } from '../../../budget/budget.ts';
 import type { Settings } from '../../../config/settings.ts';
 import type { FeedState } from '../../../keyspace/feed.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';

@@ -1,0 +1,81 @@
+import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
+import { storedText } from '../../keyspace/string/stored-text.ts';
+import { catalogVersion, namesOf, resolveIndex } from '../catalog.ts';
+import { INDEX } from '../item-names.ts';
+import { SearchIndex } from './search-index.ts';
+
+/** The contents of all indexes of a keyspace. They follow the catalog whenever they are asked for. */
+class Indexes {
+  readonly #keyspace: Keyspace;
+  readonly #byName: Map<string, SearchIndex> = new Map();
+  /** The catalog as {@link all} last saw it. Null: it must look again. */
+  #seen: { readonly programs: Database; readonly version: number } | null = null;
+
+  constructor(keyspace: Keyspace) {
+    this.#keyspace = keyspace;
+  }
+
+  get bytes(): number {
+    let bytes = 0;
+    for (const index of this.#byName.values()) bytes += index.bytes;
+    return bytes;
+  }
+
+  /** By name or alias. It may have a backlog. */
+  find(given: string): SearchIndex | undefined {
+    const name = resolveIndex(this.#keyspace, given);
+    return name === undefined ? undefined : this.#renewed(name);
+  }
+
+  /** Only between entries. */
+  all(): SearchIndex[] {
+    const { programs } = this.#keyspace;
+    const version = catalogVersion(this.#keyspace);
+    if (this.#seen?.programs !== programs || this.#seen.version !== version) {
+      for (const name of [...this.#byName.keys(), ...namesOf(this.#keyspace, INDEX)])
+        this.#renewed(name);
+      this.#seen = { programs, version };
+    }
+    for (const [name, index] of this.#byName) if (index.isObsolete) this.#renewed(name);
+    return [...this.#byName.values()];
+  }
+
+  /** Frees all memory, also that of a dataset that has been replaced. */
+  clear(): void {
+    for (const { db } of this.#byName.values()) db.onChange = null;
+    this.#byName.clear();
+    this.#seen = null;
+  }
+
+  #renewed(name: string): SearchIndex | undefined {
+    const definition = storedText(this.#keyspace, INDEX + name);
+    const old = this.#byName.get(name);
+    if (old?.definition === definition && old?.isObsolete !== true) return old;
+    if (definition === undefined) this.#byName.delete(name);
+    else this.#byName.set(name, new SearchIndex(this.#keyspace, definition));
+    // The transaction that has defined it may be rolled back.
+    this.#seen = null;
+    if (old !== undefined) this.#listen(old.db);
+    this.#listen(this.#keyspace.database(0));
+    return this.#byName.get(name);
+  }
+
+  #listen(db: Database): void {
+    const indexes = [...this.#byName.values()].filter((index) => index.db === db);
+    const noteChange = (key: string): void => {
+      for (const index of indexes) index.noteChange(key);
+    };
+    db.onChange = indexes.length === 0 ? null : noteChange;
+  }
+}
+
+const byKeyspace: WeakMap<Keyspace, Indexes> = new WeakMap();
+
+export function indexesOf(keyspace: Keyspace): Indexes {
+  let indexes = byKeyspace.get(keyspace);
+  if (indexes === undefined) {
+    indexes = new Indexes(keyspace);
+    byKeyspace.set(keyspace, indexes);
+  }
+  return indexes;
+}

@@ -1,0 +1,306 @@
+import { fail } from '../../base/assert.ts';
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { MIN_ENTRY_BYTES } from '../../budget/budget.ts';
+import { HashValue } from '../../keyspace/hash/value.ts';
+import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
+import { hasSameManualRules, type Placement } from '../../slots/placement.ts';
+import { type Field, readSchema, type Schema } from '../schema.ts';
+import { Column, type Meter, NONE } from '../tables/column.ts';
+import { Dictionary } from '../tables/dictionary.ts';
+import { retain } from '../tables/id-sets.ts';
+import { Postings } from '../tables/postings.ts';
+import {
+  type Document,
+  documentAllowance,
+  documentOf,
+  type FieldValues,
+  isComplete,
+} from './extract.ts';
+import { FieldIndex } from './fields.ts';
+import { LargeFields } from './large-fields.ts';
+import { documentLimit, UNLIMITED } from './limits.ts';
+
+/** With more changed keys waiting, the index is built anew. */
+const MAX_CHANGED_KEYS = 250_000;
+/** Tables do not shrink. So a large index that has lost nearly all documents is built anew too. */
+const FEW_DOCUMENTS = 100;
+const MANY_DOCUMENTS = 10_000;
+/** Added to the state of a document with a value that does not fit its field. No query finds it. */
+const FAILED = 0x8000;
+/** Bytes in the tables for each document, besides its key and values. */
+const DOCUMENT_WEIGHT = 50;
+/** Bytes of the smallest tables of a field, and of a field with vectors. */
+const FIELD_WEIGHT = 16_000;
+const VECTOR_FIELD_WEIGHT = 72_000;
+
+/**
+ * The contents of one index on this node. They are derived from database 0, and never stored. A write only
+ * notes its key, and {@link step} does the work. Ids differ between nodes, so no reply or charge
+ * depends on them.
+ */
+export class SearchIndex implements Meter {
+  bytes = 0;
+  /** An estimate of {@link bytes} that is the same on all nodes that are up to date. */
+  weight = 0;
+  readonly definition: string;
+  readonly schema: Schema;
+  readonly db: Database;
+  /** The id of a key is that of its document. */
+  readonly keys: Dictionary = new Dictionary(this);
+  readonly #keyspace: Keyspace;
+  readonly #fields: Map<Field, FieldIndex> = new Map();
+  readonly #largeFields: LargeFields = new LargeFields(this);
+  /** A document's slot plus 1, and perhaps {@link FAILED}. 0: the id is free. */
+  readonly #states: Column = new Column(this);
+  readonly #weights: Column = new Column(this);
+  /**
+   * The keys of documents that the smallest limit would keep out, each with the limit that it was read
+   * under.
+   */
+  readonly #costly: Map<string, number> = new Map();
+  #limit = 0;
+  #level = 0;
+  /** The number of documents by state. */
+  readonly #counts: Map<number, number> = new Map();
+  /** When a document or one of its fields expires. That may be long before an entry deletes it. */
+  readonly #deadlines: Postings = new Postings(this);
+  /** Keys to look at again, each with the entry that changed it. */
+  readonly #changed: Map<string, number> = new Map();
+  readonly #queue: string[] = [];
+  /** The build goes down the key table, where a deletion moves only the last key. So it misses none. */
+  #unvisited: number;
+  /** A flush replaces them. */
+  readonly #pages: object;
+  #placement: Placement | undefined;
+  #latestClock = 0;
+  #hasOverflowed = false;
+  /** No document was indexed after this entry. */
+  changedAt: number;
+  /** Up to this entry, documents may have had values that the index has never seen. */
+  unseenUpTo: number;
+
+  constructor(keyspace: Keyspace, definition: string) {
+    this.#keyspace = keyspace;
+    this.definition = definition;
+    this.schema = readSchema(JSON.parse(definition));
+    this.db = keyspace.database(0);
+    this.#pages = this.db.pages;
+    this.#placement = keyspace.slots?.state.placement;
+    this.#unvisited = this.db.size;
+    this.changedAt = keyspace.index;
+    this.unseenUpTo = keyspace.index;
+    for (const field of this.schema.fields.values())
+      this.weight += field.vector === null ? FIELD_WEIGHT : VECTOR_FIELD_WEIGHT;
+  }
+
+  /** Whether it must be replaced by a new one. */
+  get isObsolete(): boolean {
+    if (this.#hasOverflowed || this.#keyspace.database(0).pages !== this.#pages) return true;
+    if (this.keys.size < FEW_DOCUMENTS && this.keys.lastId > MANY_DOCUMENTS) return true;
+    // An automatic rule writes the keys anew whose slots it changes.
+    const placement = this.#keyspace.slots?.state.placement;
+    if (!hasSameManualRules(this.#placement, placement)) return true;
+    this.#placement = placement;
+    return false;
+  }
+
+  /** The part of the backlog that writes have caused. {@link step} takes it first. */
+  get changedKeys(): number {
+    return this.#queue.length;
+  }
+
+  get isBuilding(): boolean {
+    return this.#unvisited > 0;
+  }
+
+  /** Even empty tables take memory, so they are made by the first step or search, which have limits. */
+  field(field: Field): FieldIndex {
+    let index = this.#fields.get(field);
+    if (index === undefined) {
+      index = new FieldIndex(this, field);
+      this.#fields.set(field, index);
+    }
+    return index;
+  }
+
+  /** Called in the middle of a write. */
+  noteChange(key: string): void {
+    if (this.#hasOverflowed || !this.#covers(key)) return;
+    const { index } = this.#keyspace;
+    const earlier = this.#changed.get(key);
+    if (earlier === undefined) {
+      this.#changed.set(key, index);
+      this.#hasOverflowed = this.#queue.push(key) > MAX_CHANGED_KEYS;
+    } else if (earlier !== index) this.unseenUpTo = index;
+  }
+
+  /** The number of steps until it is up to date for a search at `time`. */
+  backlogAt(time: number): number {
+    const due = [this.#deadlines.span({ min: 0, max: time })];
+    return this.#unvisited + this.#queue.length + this.#deadlines.count(due);
+  }
+
+  /** Looks at one key. False: nothing is left to do. */
+  step(limit: number = documentLimit(this.#keyspace)): boolean {
+    this.#adopt(limit);
+    const key = this.#nextKey();
+    if (key !== undefined && this.#covers(key)) this.#update(key);
+    return key !== undefined;
+  }
+
+  /**
+   * Takes all steps that are left. False: the whole index would weigh more than `maxWeight`, and it has
+   * stopped there. That answer does not depend on how far this node had come.
+   */
+  catchUp(limit: number, maxWeight: number): boolean {
+    this.#adopt(limit);
+    // The commit of a transaction across groups runs at an earlier time, when less had expired.
+    if (this.db.goneBy < this.#latestClock)
+      for (const key of this.db.keysDueBy(this.#latestClock))
+        if (this.#covers(key)) this.#update(key);
+    if (this.#stepsUpTo(maxWeight)) return true;
+    // Documents that have changed may weigh less by now.
+    for (const key of this.#queue) this.#setWeight(this.keys.find(key), 0);
+    while (this.#nextDue !== NONE) this.#update(this.keys.text(this.#nextDue));
+    return this.#stepsUpTo(maxWeight);
+  }
+
+  #stepsUpTo(maxWeight: number): boolean {
+    while (this.weight <= maxWeight) if (!this.step(this.#limit)) return true;
+    return false;
+  }
+
+  /** A new leader may grant another limit, under which other documents fail. */
+  #adopt(limit: number): void {
+    const { level, index } = this.#keyspace;
+    if (limit === this.#limit && level === this.#level) return;
+    this.#limit = limit;
+    this.#level = level;
+    for (const [key, used] of this.#costly) {
+      // Below level 4 the next entry would need the document again.
+      const isStale = level < FOURTH_LEVEL ? used < limit : used !== limit;
+      if (!isStale || this.#changed.has(key)) continue;
+      this.#changed.set(key, index);
+      this.#queue.push(key);
+    }
+  }
+
+  /** Whether queries may find the document: it is intact, and in a slot that this group serves. */
+  readonly isVisible = (document: number): boolean => {
+    const state = this.#states.get(document);
+    return state !== 0 && state < FAILED && this.#keyspace.slots?.serves(state - 1) !== false;
+  };
+
+  /** Ascending, with those that are not visible. */
+  allDocuments(): Int32Array {
+    return this.#states.usedIds(this.keys.size);
+  }
+
+  /** Removes the others in place. */
+  keepVisible(documents: Int32Array): Int32Array {
+    const areAllVisible =
+      documents.length > this.#counts.size && this.count().documents === this.keys.size;
+    return areAllVisible ? documents : retain(documents, this.isVisible);
+  }
+
+  /** In the slots that this group serves. */
+  count(): { documents: number; failures: number } {
+    const { slots } = this.#keyspace;
+    const counts = { documents: 0, failures: 0 };
+    this.#counts.forEach((count, state) => {
+      if (slots?.serves((state % FAILED) - 1) === false) return;
+      if (state < FAILED) counts.documents += count;
+      else counts.failures += count;
+    });
+    return counts;
+  }
+
+  document(key: string): Document {
+    return documentOf(this.schema, this.db.peek(key)) ?? fail('an indexed key exists');
+  }
+
+  #covers(key: string): boolean {
+    for (const prefix of this.schema.prefixes) if (key.startsWith(prefix)) return true;
+    return false;
+  }
+
+  get #nextDue(): number {
+    const document = this.#deadlines.lowest;
+    return this.#deadlines.firstOf(document) <= this.db.goneBy ? document : NONE;
+  }
+
+  #nextKey(): string | undefined {
+    if (this.isBuilding) this.unseenUpTo = this.#keyspace.index;
+    const changed = this.#queue.pop();
+    if (changed !== undefined) {
+      this.#changed.delete(changed);
+      if (this.db.nextDeadline() <= this.db.goneBy) this.unseenUpTo = this.#keyspace.index;
+      return changed;
+    }
+    if (this.#nextDue !== NONE) return this.keys.text(this.#nextDue);
+    this.#unvisited = Math.min(this.#unvisited, this.db.size);
+    return this.#unvisited > 0 ? this.db.keyAt(--this.#unvisited) : undefined;
+  }
+
+  #update(key: string): void {
+    const { db, schema } = this;
+    this.#latestClock = Math.max(this.#latestClock, db.goneBy);
+    const document = documentOf(schema, db.peek(key));
+    const id = document === undefined ? this.keys.find(key) : this.keys.intern(key);
+    if (id === NONE) return;
+    this.changedAt = this.#keyspace.index;
+    const isReadable = document !== undefined && (!db.isForeign(key) || isComplete(document));
+    if (this.#costly.size > 0) this.#costly.delete(key);
+    if (!isReadable) this.#largeFields.forget(id);
+    const values = isReadable ? this.#read(key, id, document) : null;
+    let weight = document === undefined ? 0 : DOCUMENT_WEIGHT + key.length;
+    for (const field of values ?? []) weight += field.weight ?? 0;
+    this.#setWeight(id, weight);
+    let i = 0;
+    for (const field of this.schema.fields.values())
+      this.field(field).set(id, values?.[i++] ?? {}, this.changedAt);
+    this.#deadlines.set(id, document === undefined ? [] : deadlineOf(db, key, document));
+    if (document === undefined) {
+      this.#setState(id, 0);
+      this.keys.remove(id);
+    } else this.#setState(id, db.slotOf(key) + 1 + (values === null ? FAILED : 0));
+  }
+
+  #read(key: string, id: number, document: Document): FieldValues[] | null {
+    const allowance = documentAllowance(documentLimit(this.#keyspace));
+    const values = this.#largeFields.extract(this.schema, id, document, allowance);
+    if (allowance.budget.commandBytes <= MIN_ENTRY_BYTES) return values;
+    this.#costly.set(key, this.#limit);
+    if (values !== null || this.#limit !== UNLIMITED) return values;
+    const all = this.#largeFields.extract(this.schema, id, document, documentAllowance(UNLIMITED));
+    // It would remember charges that are too low for a later reading under a limit.
+    this.#largeFields.forget(id);
+    return all;
+  }
+
+  #setWeight(document: number, weight: number): void {
+    this.weight += weight - this.#weights.get(document);
+    this.#weights.set(document, weight);
+  }
+
+  #setState(document: number, state: number): void {
+    const old = this.#states.get(document);
+    if (old === state) return;
+    this.#states.set(document, state);
+    if (old !== 0) this.#counts.set(old, (this.#counts.get(old) ?? 0) - 1);
+    if (state !== 0) this.#counts.set(state, (this.#counts.get(state) ?? 0) + 1);
+  }
+}
+
+/** The next time at which the document changes without a write, if any. */
+function deadlineOf(db: Database, key: string, document: Document): number[] {
+  let next = db.deadline(key) ?? Number.POSITIVE_INFINITY;
+  if (document instanceof HashValue) {
+    if (document.nextDeadline() > db.goneBy) next = Math.min(next, document.nextDeadline());
+    else
+      document.forEach((_field, _value, deadline) => {
+        next = Math.min(next, deadline ?? next);
+      });
+  }
+  return next === Number.POSITIVE_INFINITY ? [] : [next];
+}
