@@ -170,9 +170,11 @@ export class RdbCheck implements Contents {
     demand(value !== undefined, 'an empty value');
     const type = typeOf(value);
     const { level = NEWEST_LEVEL } = this.#target;
-    if (type.level > level) {
+    const needed = type.rdb.levelOf?.(decoded) ?? type.level;
+    if (needed > level) {
+      const encoding = needed > type.level ? ` in encoding version ${decoded.version}` : '';
       throw new FileProblem(
-        `${placeText(place)}: the type ${decoded.name} needs feature level ${type.level}, and the ` +
+        `${placeText(place)}: the type ${decoded.name}${encoding} needs feature level ${needed}, and the ` +
           `cluster is at level ${level}. Upgrade all nodes, and check raft.max-feature-level`,
       );
     }

@@ -1,4 +1,4 @@
-import { SECOND_LEVEL } from '../../base/feature-level.ts';
+import { FOURTH_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import { MAX_IDLE_SECONDS } from '../../keyspace/accesses.ts';
 import { buildValue, typeOfDecoded } from '../../keyspace/rdb/build.ts';
@@ -120,6 +120,12 @@ function unpack(
     : BAD_DATA;
 }
 
+/** A module has encodings and limits of its own, so the reply says what is wrong with its value. */
+function badValue({ keyspace }: RunContext, value: RdbValue, problem: string): ErrorReply {
+  if (value.type !== 'module' || keyspace.level < FOURTH_LEVEL) return BAD_DATA;
+  return new ErrorReply(`${BAD_DATA.text}: the payload holds ${problem}`);
+}
+
 export function parseTtl(args: Args): number | ErrorReply {
   const ttl = readNumber(args, 2);
   return isError(ttl) || ttl >= 0 ? ttl : BAD_TTL;
@@ -167,8 +173,9 @@ function runRestore(context: RunContext, request: RestoreRequest): Reply {
     now,
     limits: limitsOf(context.keyspace),
     level: context.keyspace.level,
+    costs: context.budget,
   });
-  if (built.kind === 'malformed') return BAD_DATA;
+  if (built.kind === 'malformed') return badValue(context, value, built.problem);
   const ttl: Ttl = { kind: options.absolute ? 'at' : 'in', milliseconds: content.ttl };
   const deadline =
     content.ttl === 0 ? Number.POSITIVE_INFINITY : deadlineOf(ttl, context, 'restore');

@@ -1,32 +1,12 @@
-import { HIGHEST_LIMITS } from '../limits.ts';
-import { demand, Malformed } from '../rdb/malformed.ts';
-import { type ModuleReader, moduleCodec } from '../rdb/module.ts';
+import { moduleCodec } from '../rdb/module.ts';
 import type { ValueType } from '../types/value-type.ts';
 import { JsonDocument } from './document.ts';
-import { JsonError } from './error.ts';
-import { UNMETERED } from './meter.ts';
+import { levelOfEncoding, loadDocument, TEXT_VERSION } from './encodings/load.ts';
 import { MAX_PAGE_CHARS } from './paged-text.ts';
-import { parseJson } from './parse.ts';
 import { documentForm } from './snapshot-form.ts';
 import { DocumentSender, patchDocument } from './transfer.ts';
 
-/** Redis and Valkey both save a document as its text under this encoding version. */
-const RDB_VERSION = 3;
 const LOAD_STEPS = 40;
-
-/** A document that another server has stored is only held to the highest limits. */
-function load(from: ModuleReader, version: number): JsonDocument {
-  demand(version === RDB_VERSION, `a JSON document of encoding version ${version}`);
-  const { jsonMaxDocumentSize, jsonMaxPathLimit } = HIGHEST_LIMITS;
-  const text = from.text();
-  demand(text.length <= jsonMaxDocumentSize, `a JSON document of ${text.length} bytes`);
-  try {
-    return JsonDocument.of(parseJson(text, jsonMaxPathLimit, UNMETERED).text);
-  } catch (error) {
-    if (error instanceof JsonError) throw new Malformed(`a bad JSON document (${error.message})`);
-    throw error;
-  }
-}
 
 export const jsonType: ValueType<JsonDocument> = {
   level: 3,
@@ -44,9 +24,10 @@ export const jsonType: ValueType<JsonDocument> = {
   },
   rdb: moduleCodec({
     name: 'ReJSON-RL',
-    version: RDB_VERSION,
+    version: TEXT_VERSION,
     save: ({ body }, into) => into.string(body.length, body.pages),
-    load,
+    load: loadDocument,
+    levelOfEncoding,
     spendLoad(costs, bytes) {
       costs.spendSteps(bytes * LOAD_STEPS);
       costs.spendBytes(bytes);

@@ -12,6 +12,8 @@ export interface RdbCodec<V, R> {
   readonly module?: string;
   /** For other types: by the first byte of a value. */
   readonly decoders: Readonly<Record<number, Decoder<R>>>;
+  /** The first feature level that builds this value. Absent or undefined: that of the type. */
+  levelOf?(decoded: R): FeatureLevel | undefined;
   /** Charges for {@link build}. */
   spendBuilding(costs: Costs, decoded: R): void;
   /** Takes over what `decoded` holds. */
@@ -50,6 +52,8 @@ export interface BuildContext {
   readonly limits?: DataLimits;
   /** Absent: the newest. */
   readonly level?: FeatureLevel;
+  /** Pays for what `spendBuilding` cannot foresee, such as the text of a binary document. Absent: nobody. */
+  readonly costs?: Pick<Costs, 'spendSteps' | 'spendBytes'>;
 }
 
 /** `gone`: everything in it has expired. */

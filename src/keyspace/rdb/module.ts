@@ -2,6 +2,7 @@
  * Values of Redis modules. One is the id of its type, then items up to an end mark. Each item follows
  * an opcode, so a value can be skipped without knowing its type.
  */
+import type { FeatureLevel } from '../../base/feature-level.ts';
 import type { Costs } from '../types/costs.ts';
 import type { Value } from '../value.ts';
 import {
@@ -36,6 +37,8 @@ export interface ModuleType<V> {
   save(value: V, into: ModuleWriter): Slices;
   /** Reads all items. Throws `Malformed`, also for an encoding version that it does not know. */
   load(from: ModuleReader, version: number, context: BuildContext): V;
+  /** The first feature level that loads an encoding version. Absent or undefined: that of the type. */
+  levelOfEncoding?(version: number): FeatureLevel | undefined;
   /** Charges for {@link load}. The items take `bytes` when they are unpacked. */
   spendLoad(costs: Costs, bytes: number): void;
 }
@@ -75,6 +78,11 @@ export class ModuleReader {
   /** It must be a safe integer. */
   unsigned(): number {
     return this.#item(ITEM_UNSIGNED).length();
+  }
+
+  /** Redis saves a signed integer of 64 bits as an unsigned one. */
+  signed(): bigint {
+    return BigInt.asIntN(64, BigInt(this.#item(ITEM_UNSIGNED).unsigned()));
   }
 
   /** Of any size. Redis saves a signed one as unsigned. */
@@ -118,6 +126,7 @@ export function moduleCodec<V extends Value>(type: ModuleType<V>): RdbCodec<V, R
   return {
     module: type.name,
     decoders: {},
+    levelOf: ({ version }) => type.levelOfEncoding?.(version),
     spendBuilding: (costs, { bytes }) => type.spendLoad(costs, bytes),
     build: (decoded, context) => build(type, decoded, context),
     dump(value, writer) {
