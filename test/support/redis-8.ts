@@ -4,8 +4,8 @@ import { inCheckout } from '../checkout.ts';
 /** Where `.ci/run` installs it. */
 const IN_CHECKOUT = inCheckout('.redis8/bin/redis-server');
 
-/** The first release that has every command of balsa (MSETEX, DELEX, DIGEST). */
-const OLDEST = { major: 8, minor: 4 };
+/** The first release that has every option that the tests compare, such as AGGREGATE COUNT. */
+const OLDEST = { major: 8, minor: 8 };
 const WANTED = `Redis ${OLDEST.major}.${OLDEST.minor} or newer`;
 const MISSING = `${WANTED} is not installed: set REDIS8_SERVER, or see CONTRIBUTING.md`;
 

@@ -1,8 +1,16 @@
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { Budget } from '../../budget/budget.ts';
 import type { KeyHash } from '../../keyspace/tables/key-hash.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
-import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
-import { verbatim } from '../feed/key-effects.ts';
+import {
+  type Call,
+  type DataCommand,
+  dataCommand,
+  type KeySpec,
+  type RunContext,
+} from '../command.ts';
+import { SYNTAX_ERROR } from '../errors.ts';
+import { results, verbatim } from '../feed/key-effects.ts';
 import { weights } from '../feed/number-effects.ts';
 import {
   type Aggregate,
@@ -28,7 +36,9 @@ type Combine = (
 function runCombine(context: RunContext, request: CombineRequest, combine: Combine): Reply {
   const { db, budget } = context;
   const { destination } = request;
-  const resolved = resolveSources(request, budget, (key) =>
+  const isTooNew = request.namesCount && context.keyspace.level < FOURTH_LEVEL;
+  const atLevel = isTooNew ? { ...request, options: SYNTAX_ERROR } : request;
+  const resolved = resolveSources(atLevel, budget, (key) =>
     destination === undefined ? db.lookupRead(key, context.now) : db.lookupWrite(key),
   );
   if (isError(resolved)) return resolved;
@@ -46,6 +56,12 @@ function runZintercard(context: RunContext, request: CombineRequest): Reply {
   return intersectionSize(resolved.sources, resolved.options.limit);
 }
 
+/** Valkey and Redis before 8.8 lack `AGGREGATE COUNT`, so replicas get its result. */
+function weightedEffect(call: Call): void {
+  if ((call.request as CombineRequest).namesCount) results(call);
+  else weights(call);
+}
+
 const SOURCES = { access: 'RO', effects: ['access'] } as const;
 const READ: readonly KeySpec[] = [{ countAt: 1, first: 2, step: 1, ...SOURCES }];
 const STORED: readonly KeySpec[] = [
@@ -53,7 +69,7 @@ const STORED: readonly KeySpec[] = [
   { countAt: 2, first: 3, step: 1, ...SOURCES },
 ];
 
-const WEIGHTED = ' [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>]';
+const WEIGHTED = ' [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>]';
 const UNION_COMPLEXITY = 'O(N)+O(M*log(M)) for N members in all sets and M in the result';
 const INTERSECTION_COMPLEXITY =
   'O(N*K)+O(M*log(M)) for N members in the smallest of K sets and M in the result';
@@ -106,7 +122,7 @@ function storeCommand(
     keys: STORED,
     group: 'sorted-set',
     syntax: `destination numkeys key [key ...]${weighted ? WEIGHTED : ''}`,
-    effect: weighted ? weights : verbatim,
+    effect: weighted ? weightedEffect : verbatim,
     parse: (args) => parseCombine(args, form),
     run: (context, request) => runCombine(context, request, combine),
   });

@@ -17,6 +17,8 @@ export interface CombineRequest {
   readonly keys: readonly string[];
   /** An error in them is reported only if all keys have the right types. */
   readonly options: CombineOptions | ErrorReply;
+  /** `AGGREGATE COUNT` precedes any error. Below feature level 4 it is a syntax error itself. */
+  readonly namesCount: boolean;
 }
 
 interface CombineOptions {
@@ -54,13 +56,17 @@ export function parseCombine(args: Args, form: CombineForm): CombineRequest | Er
   const keys: string[] = [];
   for (let i = countAt + 1; i < optionsAt; i++) keys.push(args.string(i));
   const destination = form.store ? args.string(1) : undefined;
-  return { destination, keys, options: readOptions(args, optionsAt, { form, numkeys }) };
+  const named: Aggregate[] = [];
+  const options = readOptions(args, optionsAt, { form, numkeys }, named);
+  return { destination, keys, options, namesCount: named.includes('count') };
 }
 
+/** Adds each aggregate that it reads to `named`. */
 function readOptions(
   args: Args,
   from: number,
   { form, numkeys }: { form: CombineForm; numkeys: number },
+  named: Aggregate[],
 ): CombineOptions | ErrorReply {
   let weights: number[] | undefined;
   let aggregate: Aggregate = 'sum';
@@ -77,6 +83,7 @@ function readOptions(
       const read = readAggregate(args, ++i);
       if (read === undefined) return SYNTAX_ERROR;
       aggregate = read;
+      named.push(read);
     } else if (!form.store && !form.limited && args.is(i, 'WITHSCORES')) {
       withScores = true;
     } else if (form.limited && left > 1 && args.is(i, 'LIMIT')) {
@@ -103,6 +110,7 @@ function readWeights(args: Args, from: number, count: number): number[] | ErrorR
 function readAggregate(args: Args, i: number): Aggregate | undefined {
   if (args.is(i, 'SUM')) return 'sum';
   if (args.is(i, 'MIN')) return 'min';
+  if (args.is(i, 'COUNT')) return 'count';
   return args.is(i, 'MAX') ? 'max' : undefined;
 }
 

@@ -6,8 +6,8 @@ import type { KeyHash } from '../../keyspace/tables/key-hash.ts';
 import { KeyTable } from '../../keyspace/tables/key-table.ts';
 import { Elements } from './replies.ts';
 
-/** How two scores of the same member become one. */
-export type Aggregate = 'sum' | 'min' | 'max';
+/** How two scores of the same member become one. `count` is a sum in which every score is 1. */
+export type Aggregate = 'sum' | 'min' | 'max' | 'count';
 
 /** An input: a sorted set, or a set, in which every score is 1. Scores are multiplied by the weight. */
 export interface Source {
@@ -81,7 +81,7 @@ export function union(
   const scores = new KeyTable<number>(hash, new Entries(MEMBER_WORDS, Number.NaN));
   for (const source of bySize(sources)) {
     source.forEach((member, unweighted) => {
-      const score = weighted(unweighted, source.weight);
+      const score = weighted(counted(unweighted, aggregate), source.weight);
       const id = scores.find(member);
       budget.find(1, member.length);
       budget.spendBytes(id === -1 ? ELEMENT_BYTES : 0);
@@ -101,11 +101,11 @@ export function intersection(
   const [smallest, ...others] = bySize(sources);
   const elements = new Elements();
   smallest?.forEach((member, unweighted) => {
-    let score = weighted(unweighted, smallest.weight);
+    let score = weighted(counted(unweighted, aggregate), smallest.weight);
     for (const other of others) {
       const found = other.score(member);
       if (found === undefined) return;
-      score = aggregated(score, found * other.weight, aggregate);
+      score = aggregated(score, counted(found, aggregate) * other.weight, aggregate);
     }
     budget.spendBytes(ELEMENT_BYTES);
     elements.add(member, score);
@@ -160,6 +160,10 @@ export function difference(hash: KeyHash, sources: readonly Source[], budget: Bu
 /** Smallest first: the order in which Redis adds up scores. */
 function bySize(sources: readonly Source[]): Source[] {
   return [...sources].sort((a, b) => a.size - b.size);
+}
+
+function counted(score: number, aggregate: Aggregate): number {
+  return aggregate === 'count' ? 1 : score;
 }
 
 /** Infinity times zero is zero here. */

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { FedDataset } from '../feed/fed-dataset.ts';
 import { Harness } from '../harness.ts';
 
 function filled(): Harness {
@@ -18,6 +19,34 @@ t.test('ZUNION, ZINTER and ZDIFF answer what sets have together', async (t) => {
   t.same(h.call('ZINTER', '3', 'one', 'two', 'set', 'WITHSCORES'), ['c', '24']);
   t.same(h.call('ZDIFF', '2', 'one', 'two', 'WITHSCORES'), ['a', '1']);
   t.same(h.call('ZDIFF', '2', 'none', 'two'), []);
+});
+
+t.test('AGGREGATE COUNT adds up the weights of the sets that have a member', async (t) => {
+  const h = filled();
+  const call = (line: string): string => String(h.call(...line.split(' ')));
+  t.equal(call('ZUNION 3 one two set AGGREGATE count WITHSCORES'), 'a,1,b,2,d,2,c,3');
+  t.equal(call('ZINTER 2 one two WEIGHTS 2 0.5 AGGREGATE COUNT WITHSCORES'), 'b,2.5,c,2.5');
+  t.equal(call('ZINTER 2 one two WEIGHTS inf -inf AGGREGATE COUNT WITHSCORES'), 'b,0,c,0');
+  t.equal(call('ZINTER 2 one two AGGREGATE COUNT AGGREGATE MIN WITHSCORES'), 'b,2,c,3');
+  t.equal(call('ZUNIONSTORE to 1 two AGGREGATE COUNT'), '3');
+  t.equal(call('ZRANGE to 0 -1 WITHSCORES'), 'b,1,c,1,d,1');
+});
+
+t.test('at feature level 3, AGGREGATE COUNT is a syntax error whatever follows', async (t) => {
+  const h = filled();
+  h.keyspace.level = 3;
+  for (const rest of [[], ['AGGREGATE', 'SUM'], ['WEIGHTS', 'x']]) {
+    t.same(h.call('ZUNIONSTORE', 'to', '1', 'one', 'AGGREGATE', 'COUNT', ...rest), {
+      error: 'ERR syntax error',
+    });
+  }
+  h.call('SET', 'text', '1');
+  t.match(h.call('ZINTER', '1', 'text', 'AGGREGATE', 'COUNT'), { error: /^WRONGTYPE/ });
+});
+
+t.test('replicas get the result of AGGREGATE COUNT, which older servers lack', async (t) => {
+  const data = new FedDataset('ZADD one 5 a');
+  t.match(data.apply('ZUNIONSTORE to 1 one AGGREGATE COUNT').join(), /^RESTORE to /);
 });
 
 t.test('ZINTERCARD counts, up to a limit', async (t) => {

@@ -141,6 +141,25 @@ const byName: readonly Generator[] = [
   },
 ];
 
+/** These need Redis 8.8. */
+const counts: readonly Generator[] = ['zunion', 'zinter', 'zunionstore', 'zinterstore'].map(
+  (name): Generator => ({
+    name,
+    only: 'newer',
+    make(d) {
+      const store = name.endsWith('store');
+      const destination = store ? [d.key('sorted-set')] : [];
+      return [
+        name.toUpperCase(),
+        ...destination,
+        ...combination(d, store, true),
+        'AGGREGATE',
+        'COUNT',
+      ];
+    },
+  }),
+);
+
 const combinations: readonly Generator[] = ['zunion', 'zinter', 'zdiff'].flatMap(
   (name): Generator[] => {
     const aggregates = name !== 'zdiff';
@@ -240,4 +259,5 @@ export const sortedSetCommands: readonly Generator[] = [
   ...ranges,
   ...byName,
   ...combinations,
+  ...counts,
 ];

@@ -27,6 +27,11 @@ export function existsAt(level: number, name: string): boolean {
   return (table.get(name)?.level ?? 1) <= level;
 }
 
+/** Whether feature level 4 may run the command otherwise than level 3. */
+export function changesAtLevel4(words: Words): boolean {
+  return /^z(union|inter).* aggregate count/is.test(words.join(' '));
+}
+
 /** Where a command that may block has its timeout; -1: it never blocks. */
 export function timeoutAt(words: Words): number {
   if (/^b[lz]mpop$/i.test(words[0])) return 1;

@@ -22,6 +22,7 @@ import type { Run } from '../run.ts';
 import { hasStandalonePort, isAboveFirstLevel, keepsAllKeys, levelOf } from '../settings.ts';
 import {
   ANY_TAG,
+  changesAtLevel4,
   existsAt,
   inTransaction,
   isPlainCommand,
@@ -125,7 +126,15 @@ class Owner {
     return owned;
   }
 
+  /** The model has the newest feature level, which a cluster that is held back may reach at any time. */
   #next(): Words {
+    for (;;) {
+      const words = this.#any();
+      if (levelOf(this.#run.scenario) > 3 || !changesAtLevel4(words)) return words;
+    }
+  }
+
+  #any(): Words {
     if (this.#draw !== undefined) return this.#draw(this.#random);
     while (this.#steps.length === 0) {
       const has = (name: string): boolean =>
