@@ -35,6 +35,7 @@ export const TESTS_WITHOUT_A_SOURCE: readonly string[] = [
   'test/commands/budget-agreement.test.ts',
   'test/commands/geo/geo-differential.test.ts',
   'test/commands/hyperloglog/hyperloglog-differential.test.ts',
+  'test/commands/json/levels.test.ts',
   'test/commands/connection/login.test.ts',
   'test/commands/glob-differential.test.ts',
   'test/commands/numbers-differential.test.ts',

@@ -157,7 +157,7 @@ export const arrindex: DataCommand = jsonRead({
     const matches = new Matches(
       existing(readDocument(context, request.key)),
       request.path,
-      context.budget,
+      context,
     );
     return readEach(matches, 'array', (reader, array) => indexOf(reader, array, text, request));
   },

@@ -39,7 +39,7 @@ function sizeCommand(
     run(context, { key, path }) {
       const document = readDocument(context, key);
       if (document === undefined) return path.isLegacy ? 0 : [];
-      return readEach(new Matches(document, path, context.budget), undefined, size);
+      return readEach(new Matches(document, path, context), undefined, size);
     },
   });
 }

@@ -9,7 +9,7 @@ import { existing, Matches } from './matches.ts';
 function runDelete(draft: Draft, { key, path }: Target): number {
   const document = draft.find(key);
   if (document === undefined) return 0;
-  const { reader, nodes } = new Matches(document, path, draft.budget);
+  const { reader, nodes } = new Matches(document, path, draft);
   if (nodes.some(({ depth }) => depth === 0)) {
     draft.delete(key);
     return 1;
@@ -58,7 +58,7 @@ export const clear: DataCommand = jsonWrite<Target>({
   summary: 'Empties the arrays and objects at a path, and sets its numbers to 0.',
   parse: readTarget,
   run(draft, { key, path }) {
-    const { document, reader, nodes } = new Matches(existing(draft.find(key)), path, draft.budget);
+    const { document, reader, nodes } = new Matches(existing(draft.find(key)), path, draft);
     const edits = nodes.flatMap((node): Edit[] => {
       const text = cleared(reader, node);
       return text === undefined ? [] : [replacement(reader, node, text)];

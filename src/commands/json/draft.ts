@@ -4,6 +4,7 @@ import { coalesce, outermost } from '../../keyspace/json/edits.ts';
 import { JsonError } from '../../keyspace/json/error.ts';
 import { MAX_PAGE_CHARS } from '../../keyspace/json/paged-text.ts';
 import { type Parsed, parseJson, tooDeep } from '../../keyspace/json/parse.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { type DataLimits, HIGHEST_LIMITS } from '../../keyspace/limits.ts';
 import type { RunContext } from '../command.ts';
 import { limitsOf } from '../limits/stored.ts';
@@ -27,6 +28,7 @@ interface Change {
  */
 export class Draft {
   readonly budget: Budget;
+  readonly keyspace: Keyspace;
   readonly #context: RunContext;
   readonly #limits: DataLimits;
   readonly #changes: Map<string, Change> = new Map();
@@ -37,6 +39,7 @@ export class Draft {
   constructor(context: RunContext) {
     this.#context = context;
     this.budget = context.budget;
+    this.keyspace = context.keyspace;
     this.#limits = limitsOf(context.keyspace);
   }
 

@@ -30,7 +30,7 @@ export function changeEach<Result>(
   kind: Kind,
   change: (reader: JsonReader, node: JsonNode, edits: Edit[]) => Result,
 ): Result | (Result | null)[] {
-  const matches = new Matches(existing(draft.find(key)), path, draft.budget);
+  const matches = new Matches(existing(draft.find(key)), path, draft);
   const { reader, distinct } = matches;
   const fits = (node: JsonNode): boolean => reader.kind(node) === kind;
   const last = distinct.findLastIndex(fits);

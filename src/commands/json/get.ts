@@ -43,8 +43,7 @@ function runGet(context: RunContext, { key, paths, layout }: GetRequest): Reply 
   const document = readDocument(context, key);
   if (document === undefined) return null;
   const isLegacy = paths.every((path) => path.isLegacy);
-  const textAt = (path: JsonPath): string =>
-    textOf(new Matches(document, path, context.budget), isLegacy);
+  const textAt = (path: JsonPath): string => textOf(new Matches(document, path, context), isLegacy);
   let text: string;
   if (paths.length <= 1) text = textAt(paths[0] ?? LEGACY_ROOT);
   else {
@@ -83,11 +82,11 @@ export const mget: DataCommand = jsonRead({
     keys: readStrings(args, 1).slice(0, -1),
     path: parsePath(args.string(args.count - 1)),
   }),
-  run: ({ db, now, budget }, { keys, path }) =>
+  run: (context, { keys, path }) =>
     keys.map((key) => {
-      const document = db.lookupRead(key, now);
+      const document = context.db.lookupRead(key, context.now);
       if (!(document instanceof JsonDocument)) return null;
-      const matches = new Matches(document, path, budget);
+      const matches = new Matches(document, path, context);
       return path.isLegacy && matches.nodes.length === 0 ? null : textOf(matches, path.isLegacy);
     }),
 });

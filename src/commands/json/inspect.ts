@@ -31,7 +31,7 @@ function ofKind(kind: Kind, read: (reader: JsonReader, node: JsonNode) => Reply)
   return (context, { key, path }) => {
     const document = readDocument(context, key);
     if (path.isLegacy && document === undefined) return null;
-    const matches = new Matches(existing(document), path, context.budget);
+    const matches = new Matches(existing(document), path, context);
     if (path.isLegacy && kind === 'object' && matches.nodes.length === 0) return null;
     return readEach(matches, kind, read);
   };
@@ -55,7 +55,7 @@ function typeOf(reader: JsonReader, node: JsonNode): string {
 
 function runType(context: RunContext, { key, path }: Target): Reply {
   const document = readDocument(context, key);
-  const matches = document === undefined ? undefined : new Matches(document, path, context.budget);
+  const matches = document === undefined ? undefined : new Matches(document, path, context);
   const isMissing = matches === undefined || (path.isLegacy && matches.nodes.length === 0);
   const reply = isMissing ? null : readEach(matches, undefined, typeOf);
   return new ProtocolReply(reply, [reply]);
@@ -79,7 +79,7 @@ function respOf(reader: JsonReader, node: JsonNode): Reply {
 function runResp(context: RunContext, { key, path }: Target): Reply {
   const document = readDocument(context, key);
   if (document === undefined) return null;
-  return readEach(new Matches(document, path, context.budget), undefined, respOf);
+  return readEach(new Matches(document, path, context), undefined, respOf);
 }
 
 export const inspections: readonly DataCommand[] = [

@@ -3,6 +3,7 @@ import type { Kind } from '../../keyspace/json/chars.ts';
 import { JsonDocument } from '../../keyspace/json/document.ts';
 import { excerpt, JsonError } from '../../keyspace/json/error.ts';
 import type { JsonPath } from '../../keyspace/json/path.ts';
+import { checkPath, pathRulesAt } from '../../keyspace/json/path-rules.ts';
 import type { JsonNode, JsonReader } from '../../keyspace/json/reader.ts';
 import { type Miss, Selector } from '../../keyspace/json/select.ts';
 import type { Value } from '../../keyspace/value.ts';
@@ -39,11 +40,17 @@ export class Matches {
   readonly miss: Miss;
   readonly path: JsonPath;
 
-  constructor(document: JsonDocument, path: JsonPath, budget: Budget) {
+  constructor(
+    document: JsonDocument,
+    path: JsonPath,
+    { budget, keyspace }: Pick<RunContext, 'budget' | 'keyspace'>,
+  ) {
+    const rules = pathRulesAt(keyspace.level);
+    checkPath(path, rules);
     budget.spendSteps(path.text.length * PATH_STEPS);
     this.document = document;
     this.reader = document.reader(budget);
-    const selector = new Selector(this.reader);
+    const selector = new Selector(this.reader, rules);
     this.nodes = selector.select(path.steps);
     this.miss = selector.miss;
     this.path = path;

@@ -98,7 +98,7 @@ function runMerge(draft: Draft, request: MergeRequest): Reply {
   const { key, path } = request;
   const value = draft.parse(request.value);
   const document = draft.find(key);
-  const nodes = document === undefined ? [] : new Matches(document, path, draft.budget).distinct;
+  const nodes = document === undefined ? [] : new Matches(document, path, draft).distinct;
   if (document === undefined || nodes.length === 0) {
     assignOrFail(draft, request, value);
     request.steps = [[path.text, value.text]];

@@ -59,7 +59,7 @@ function assign(
     draft.put(key, value);
     return true;
   }
-  const matches = new Matches(document, path, draft.budget);
+  const matches = new Matches(document, path, draft);
   const { reader, nodes } = matches;
   if (condition === (nodes.length === 0 ? 'XX' : 'NX')) return false;
   if (nodes.length === 0) return addMember(draft, key, matches, value);

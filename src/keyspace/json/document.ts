@@ -4,6 +4,7 @@ import { trackByCopy, type UndoLog } from '../undo/undoable.ts';
 import { type Meter, UNMETERED } from './meter.ts';
 import { MAX_PAGE_CHARS, PagedText } from './paged-text.ts';
 import type { JsonPath } from './path.ts';
+import type { PathRules } from './path-rules.ts';
 import { JsonReader } from './reader.ts';
 import { Selector } from './select.ts';
 import { LISTED_BYTES } from './values.ts';
@@ -58,11 +59,16 @@ export class JsonDocument implements Collection {
 
   /**
    * The compact text of each match. Matches can overlap, so `memory` is charged for all but the first.
-   * Throws `JsonError` for an unsupported regular expression.
+   * Throws `JsonError` for an unsupported regular expression. `pathRulesAt` gives a level's `rules`.
    */
-  select(path: JsonPath, meter: Meter = UNMETERED, memory: Meter = UNMETERED): string[] {
+  select(
+    path: JsonPath,
+    meter: Meter = UNMETERED,
+    memory: Meter = UNMETERED,
+    rules: PathRules = 'level-3',
+  ): string[] {
     const reader = this.reader(meter);
-    return new Selector(reader).select(path.steps).map((node, i) => {
+    return new Selector(reader, rules).select(path.steps).map((node, i) => {
       const text = reader.text(node);
       if (i > 0) memory.spendBytes(LISTED_BYTES + text.length);
       return text;

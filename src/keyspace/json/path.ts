@@ -9,6 +9,8 @@ export interface JsonPath {
   readonly isLegacy: boolean;
   /** None: the root. */
   readonly steps: readonly Step[];
+  /** Some slice, perhaps in a filter, has a negative step and lacks a bound. See `checkPath`. */
+  readonly hasOpenBackwardSlice?: boolean;
 }
 
 /** Leads from one node to others. Names and literals are compact JSON. */
@@ -88,7 +90,9 @@ function readPath(text: string): JsonPath {
     throw new JsonError(`LIMIT the path has ${text.length} bytes; the limit is ${MAX_PATH_BYTES}`);
   }
   const isLegacy = !text.startsWith('$.') && !text.startsWith('$[');
-  return { text, isLegacy, steps: new PathParser(text).path(isLegacy) };
+  const parser = new PathParser(text);
+  const steps = parser.path(isLegacy);
+  return { text, isLegacy, steps, hasOpenBackwardSlice: parser.hasOpenBackwardSlice };
 }
 
 /** Whether a path can match no more than one value, whatever the document. */
@@ -101,6 +105,7 @@ export function isStatic({ steps }: JsonPath): boolean {
 }
 
 class PathParser {
+  hasOpenBackwardSlice = false;
   readonly #text: string;
   #at = 0;
   #nesting = 0;
@@ -145,15 +150,16 @@ class PathParser {
     if (this.#takes('?')) return { kind: 'filter', condition: this.#or() };
     if (this.#seesString()) return { kind: 'names', names: this.#list(',', () => this.#string()) };
     const before = this.#at;
-    const start = this.#integer() ?? 0;
+    const start = this.#integer();
     if (!this.#takes(':')) {
       this.#at = before;
       return { kind: 'indexes', indexes: this.#list(',', () => this.#index()) };
     }
-    const end = this.#integer() ?? FAR;
+    const end = this.#integer();
     const step = (this.#takes(':') ? this.#integer() : undefined) ?? 1;
     if (step === 0) throw this.#expected('a step other than 0');
-    return { kind: 'slice', start, end, step };
+    if (step < 0 && (start === undefined || end === undefined)) this.hasOpenBackwardSlice = true;
+    return { kind: 'slice', start: start ?? 0, end: end ?? FAR, step };
   }
 
   #or(): Condition {

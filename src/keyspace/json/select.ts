@@ -1,12 +1,15 @@
 import { unreachable } from '../../base/assert.ts';
 import { isContainer } from './chars.ts';
 import type { Condition, Operand, Operator, Query, Slice, Step } from './path.ts';
+import type { PathRules } from './path-rules.ts';
 import { type JsonNode, type JsonReader, ROOT } from './reader.ts';
 import { Regex } from './regex.ts';
 import { areEqual, compare, unquote } from './values.ts';
 
 /** Why a step found nothing: no such member, an index out of bounds, or a value of another kind. */
 export type Miss = 'missing' | 'bounds' | 'kind';
+
+type Comparison = Extract<Condition, { kind: 'compare' }>;
 
 const NODE_STEPS = 60;
 const COMPARE_STEPS = 150;
@@ -20,12 +23,15 @@ export class Selector {
   /** Explains an empty result. */
   miss: Miss = 'missing';
   readonly #reader: JsonReader;
+  readonly #followsRfc: boolean;
   #patterns: Map<string, Regex | undefined> | undefined = undefined;
   /** Queries from the root give the same for every node that a filter tests. */
   #absolute: Map<Query, readonly JsonNode[]> | undefined = undefined;
 
-  constructor(reader: JsonReader) {
+  /** The rules matter only for filters, backward slices and a repeated `..`. */
+  constructor(reader: JsonReader, rules: PathRules = 'level-3') {
     this.#reader = reader;
+    this.#followsRfc = rules === 'rfc-9535';
   }
 
   /** The matches in the order of the path. A union such as `[0,0]` may repeat one. */
@@ -34,7 +40,8 @@ export class Selector {
     for (let i = 0; i < steps.length && nodes.length > 0; i++) {
       const step = steps[i] as Step;
       const found: JsonNode[] = [];
-      const seen = step.kind === 'descend' && nodes.length > 1 ? new Set<number>() : undefined;
+      const mayRepeat = step.kind === 'descend' && nodes.length > 1;
+      const seen = mayRepeat && !this.#followsRfc ? new Set<number>() : undefined;
       for (const node of nodes) {
         if (step.kind === 'descend') this.#descend(node, found, seen);
         else this.miss = this.#step(step, node, found);
@@ -64,8 +71,10 @@ export class Selector {
         if (isContainer(kind)) reader.forEach(node, (child) => this.#add(found, child));
         return 'missing';
       case 'filter': {
+        // RFC 9535 never tests a scalar itself, so one must not match for the members that it lacks.
+        const comparesMissing = this.#followsRfc && isContainer(kind);
         const test = (tested: JsonNode): void => {
-          if (this.#holds(step.condition, tested)) this.#add(found, tested);
+          if (this.#holds(step.condition, tested, comparesMissing)) this.#add(found, tested);
         };
         if (isContainer(kind)) reader.forEach(node, test);
         else test(node);
@@ -96,8 +105,9 @@ export class Selector {
   #slice({ start, end, step }: Slice, array: JsonNode, found: JsonNode[]): void {
     const reader = this.#reader;
     const length = reader.count(array);
-    const first = Math.min(clampIndex(start, length), step < 0 ? length - 1 : length);
-    const count = Math.ceil((clampIndex(end, length) - first) / step);
+    const clamp = step < 0 && this.#followsRfc ? clampBackwards : clampIndex;
+    const first = Math.min(clamp(start, length), step < 0 ? length - 1 : length);
+    const count = Math.ceil((clamp(end, length) - first) / step);
     if (count <= 0) return;
     const before = found.length;
     let node = reader.element(array, Math.min(first, first + (count - 1) * step));
@@ -108,18 +118,19 @@ export class Selector {
     if (step < 0) for (const element of found.splice(before).reverse()) found.push(element);
   }
 
-  #holds(condition: Condition, node: JsonNode): boolean {
+  #holds(condition: Condition, node: JsonNode, comparesMissing: boolean): boolean {
     this.#reader.meter.spendSteps(NODE_STEPS);
     switch (condition.kind) {
       case 'and':
-        return condition.parts.every((part) => this.#holds(part, node));
+        return condition.parts.every((part) => this.#holds(part, node, comparesMissing));
       case 'or':
-        return condition.parts.some((part) => this.#holds(part, node));
+        return condition.parts.some((part) => this.#holds(part, node, comparesMissing));
       case 'not':
-        return !this.#holds(condition.part, node);
+        return !this.#holds(condition.part, node, comparesMissing);
       case 'exists':
         return this.#query(condition.query, node).length > 0;
       case 'compare':
+        if (comparesMissing) return this.#compareOrMissing(condition, node);
         return this.#some(condition.left, node, (left) =>
           this.#some(condition.right, node, (right) =>
             this.#compare(left, condition.operator, right),
@@ -128,6 +139,29 @@ export class Selector {
       default:
         return unreachable(condition);
     }
+  }
+
+  /** A missing value equals only another one (RFC 9535, 2.3.5.2.2). Of several matches, one suffices. */
+  #compareOrMissing({ left, operator, right }: Comparison, node: JsonNode): boolean {
+    const lefts = this.#values(left, node);
+    const rights = this.#values(right, node);
+    if (lefts.length === 0 || rights.length === 0) {
+      const areBothMissing = lefts.length === rights.length;
+      if (operator === '!=') return !areBothMissing;
+      return areBothMissing && (operator === '==' || operator === '<=' || operator === '>=');
+    }
+    return lefts.some((one) => {
+      const text = this.#text(one);
+      return rights.some((other) => this.#compare(text, operator, this.#text(other)));
+    });
+  }
+
+  #values(operand: Operand, node: JsonNode): readonly (JsonNode | string)[] {
+    return typeof operand === 'string' ? [operand] : this.#query(operand, node);
+  }
+
+  #text(value: JsonNode | string): string {
+    return typeof value === 'string' ? value : this.#reader.text(value);
   }
 
   #some(operand: Operand, node: JsonNode, test: (value: string) => boolean): boolean {
@@ -158,16 +192,23 @@ export class Selector {
       case '<':
         return compare(left, right) < 0;
       case '<=':
-        return compare(left, right) <= 0;
+        return this.#orderOrEquality(left, right) <= 0;
       case '>':
         return compare(left, right) > 0;
       case '>=':
-        return compare(left, right) >= 0;
+        return this.#orderOrEquality(left, right) >= 0;
       case '=~':
         return left[0] === '"' && right[0] === '"' && this.#matches(left, right);
       default:
         return unreachable(operator);
     }
+  }
+
+  /** Containers have no order, but `<=` and `>=` hold for equal ones. */
+  #orderOrEquality(left: string, right: string): number {
+    const order = compare(left, right);
+    if (!this.#followsRfc || !Number.isNaN(order)) return order;
+    return areEqual(left, right, this.#reader.meter) ? 0 : order;
   }
 
   /** An invalid pattern matches nothing, as in Redis: it may come from the document. */
@@ -180,6 +221,11 @@ export class Selector {
     }
     return this.#patterns.get(pattern)?.isFoundIn(unquote(string), meter) ?? false;
   }
+}
+
+/** A bound of a slice with a negative step, which ends at -1 if it includes the first element. */
+function clampBackwards(index: number, length: number): number {
+  return index < 0 ? Math.max(-1, index + length) : Math.min(index, length - 1);
 }
 
 /** A position from 0 to `length`. A negative index counts from the end. */

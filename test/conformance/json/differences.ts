@@ -6,6 +6,8 @@ import { isStatic, parsePath } from '../../../src/keyspace/json/path.ts';
 import { Selector } from '../../../src/keyspace/json/select.ts';
 import { KEYS } from './generator.ts';
 
+const RULES = 'rfc-9535';
+
 export interface Outcome {
   readonly reply: unknown;
   readonly documents: readonly (string | null)[];
@@ -46,7 +48,7 @@ function describe(trial: Trial) {
   const readers = documents.map((text) => JsonDocument.of(text ?? 'null').reader(UNMETERED));
   const find = (steps) =>
     readers.flatMap((reader) =>
-      new Selector(reader).select(steps).map((node) => ({
+      new Selector(reader, RULES).select(steps).map((node) => ({
         ...node,
         end: reader.end(node),
         kind: reader.kind(node),
@@ -58,7 +60,10 @@ function describe(trial: Trial) {
     name,
     paths,
     lacksMatch: documents.some((text) =>
-      paths.some((path) => JsonDocument.of(text ?? 'null').select(path).length === 0),
+      paths.some(
+        (path) =>
+          JsonDocument.of(text ?? 'null').select(path, UNMETERED, UNMETERED, RULES).length === 0,
+      ),
     ),
     path: texts.join(' '),
     isLegacy: paths.every(({ isLegacy }) => isLegacy),
@@ -110,7 +115,7 @@ const DIFFERENCES: Record<string, (it: ReturnType<typeof describe>) => boolean> 
   'a bad value is an error, whatever NX or XX say': (it) =>
     errorOf(it.ours).startsWith('SYNTAXERR') && it.theirs.reply === null && it.isUnchanged,
   'a filter after a wildcard tests the level below': (it) => /\*\]?\[\?/.test(it.path),
-  'a union after .. repeats a match': (it) =>
+  'a union or another .. after .. repeats a match': (it) =>
     it.path.includes('..') &&
     new Set(it.matches.map(({ start }) => start)).size < it.matches.length,
   'a path may descend any number of times': (it) =>
@@ -136,7 +141,9 @@ const DIFFERENCES: Record<string, (it: ReturnType<typeof describe>) => boolean> 
     words.slice(name === 'ARRTRIM' ? 3 : 4).some((word) => Number(word) < 0),
   'a filter on an object tests its members': (it) =>
     it.visits.some(({ step, kind }) => step.kind === 'filter' && kind === 'object'),
-  'values of different types are unequal': (it) => it.path.includes('!='),
+  'a missing value, or one of another type, is unequal': (it) => it.path.includes('!='),
+  'a backward slice can reach the first element': (it) =>
+    it.visits.some(({ step }) => step.kind === 'slice' && step.step < 0 && step.end < 0),
   'matches of || are in the order of the document': (it) =>
     it.path.includes('||') && it.matches.length > 1,
   'a match inside a replaced one does not count': ({ name, matches }) =>

@@ -6,6 +6,7 @@ import { UNMETERED } from '../../../src/keyspace/json/meter.ts';
 import { PagedText } from '../../../src/keyspace/json/paged-text.ts';
 import { parseJson } from '../../../src/keyspace/json/parse.ts';
 import { parsePath } from '../../../src/keyspace/json/path.ts';
+import { pathRulesAt } from '../../../src/keyspace/json/path-rules.ts';
 import { JsonGenerator } from '../../conformance/json/generator.ts';
 import { SEED } from '../../support/seed.ts';
 import { FUZZ_ROUNDS, mutated } from './mutate.ts';
@@ -40,6 +41,39 @@ for (const [path, expected] of [
   });
 }
 
+const TASKS = JsonDocument.of(
+  '{"t":[{"id":1,"s":"done"},{"id":2,"s":"open"},{"id":3}],"pair":[{"id":4,"a":[1],"b":[1.0]}],' +
+    '"n":[0,1,2],"o":{"o":{"id":5}},"one":1}',
+);
+
+for (const [path, byRfc, atLevel3] of [
+  ['$.t[?(@.s != "done")].id', '2,3', '2'],
+  ['$.t[?("done" != @.s)].id', '2,3', '2'],
+  ['$.t[?(@.s != null)].id', '1,2,3', '1,2'],
+  ['$.t[?(@.s != @.x)].id', '1,2', ''],
+  ['$.t[?(@.s == @.x)].id', '3', ''],
+  ['$.t[?(@.s <= $.x)].id', '3', ''],
+  ['$.t[?(@.s >= $.x)].id', '3', ''],
+  ['$.t[?(@.s < @.x || @.s > @.x || @.s =~ @.x || @.x == null)].id', '', ''],
+  ['$.t[?(!(@.s != "done"))].id', '1', '1,3'],
+  ['$.t[?(@.* == 2)].id', '2', '2'],
+  ['$.pair[?(@.a <= @.b && @.a >= @.b)].id', '4', ''],
+  ['$.pair[?(@.a < @.b || @.a <= $.n)].id', '', ''],
+  ['$.n[?(@.s != 1)]', '0,1,2', ''],
+  ['$.one[?(@.s != 1)]', '', ''],
+  ['$.one[?(@ == 1)]', '1', '1'],
+  ['$.n[2:-9:-1]', '2,1,0', '2,1'],
+  ['$.n[-9:-8:-1]', '', ''],
+  ['$..o..id', '5,5', '5'],
+]) {
+  t.test(`${path} follows RFC 9535 from feature level 4 on`, async (t) => {
+    const found = [4, 3].map((level) =>
+      TASKS.select(parsePath(path), UNMETERED, UNMETERED, pathRulesAt(level)).join(),
+    );
+    t.same(found, [byRfc, atLevel3]);
+  });
+}
+
 t.test('a bad path is an error, also if its beginning matches nothing', async (t) => {
   for (const path of [
     '',
@@ -66,7 +100,7 @@ t.test(`a damaged path gets an error or whole values (seed ${SEED})`, async (t) 
     const document = JsonDocument.of(parseJson(generator.document(), 128, UNMETERED).text);
     try {
       values += document
-        .select(parsePath(mutated(random, generator.path())))
+        .select(parsePath(mutated(random, generator.path())), UNMETERED, UNMETERED, 'rfc-9535')
         .map((text) => JSON.parse(text)).length;
     } catch (error) {
       if (!(error instanceof JsonError)) throw error;
@@ -84,6 +118,7 @@ t.test(`matches and charges do not depend on where pages end (seed ${SEED})`, as
     const paths = Array.from({ length: 60 }, (_, i) =>
       i < 20 ? `$.b.k${random.below(1000)}` : generator.path(),
     );
+    const rules = pathRulesAt(3 + (round % 2));
     const [whole, paged] = [[text], pages].map((cut) => {
       const document = new JsonDocument(new PagedText(cut));
       let charged = 0;
@@ -92,7 +127,7 @@ t.test(`matches and charges do not depend on where pages end (seed ${SEED})`, as
       };
       return paths.map(
         (path) =>
-          `${document.select(parsePath(path), { spendSteps: spend, spendBytes: spend })} ${charged}`,
+          `${document.select(parsePath(path), { spendSteps: spend, spendBytes: spend }, UNMETERED, rules)} ${charged}`,
       );
     });
     t.equal(

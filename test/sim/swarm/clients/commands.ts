@@ -29,7 +29,9 @@ export function existsAt(level: number, name: string): boolean {
 
 /** Whether feature level 4 may run the command otherwise than level 3. */
 export function changesAtLevel4(words: Words): boolean {
-  return /^z(union|inter).* aggregate count/is.test(words.join(' '));
+  const line = words.join(' ');
+  if (/^json\./i.test(line)) return /\[\?|:-1\]|\.\./.test(line);
+  return /^z(union|inter).* aggregate count/is.test(line);
 }
 
 /** Where a command that may block has its timeout; -1: it never blocks. */
