@@ -8,7 +8,7 @@ import { jsonWrite } from './define.ts';
 import type { Draft } from './draft.ts';
 import { documentEffect } from './effect.ts';
 import { Matches } from './matches.ts';
-import { type Assignment, assignOrFail, readAssignment } from './set.ts';
+import { type Assignment, assignIfPossible, readAssignment } from './set.ts';
 
 /** For each member of the patch, wherever it is applied. */
 const MEMBER_BYTES = 256;
@@ -100,7 +100,7 @@ function runMerge(draft: Draft, request: MergeRequest): Reply {
   const document = draft.find(key);
   const nodes = document === undefined ? [] : new Matches(document, path, draft).distinct;
   if (document === undefined || nodes.length === 0) {
-    assignOrFail(draft, request, value);
+    if (!assignIfPossible(draft, request, value)) return null;
     request.steps = [[path.text, value.text]];
     return OK;
   }

@@ -1,3 +1,4 @@
+import { type FeatureLevel, FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { replacement } from '../../keyspace/json/edits.ts';
 import { excerpt, JsonError } from '../../keyspace/json/error.ts';
 import { floatText, integerOf } from '../../keyspace/json/values.ts';
@@ -9,8 +10,10 @@ import { changeEach } from './each.ts';
 import { type Assignment, readAssignment } from './set.ts';
 
 interface Arithmetic {
-  /** Undefined: the result is no integer, or far too large. */
+  /** Undefined: the result is no integer. One beyond 64 bits need not be exact. */
   integers(a: bigint, b: bigint): bigint | undefined;
+  /** Takes its place below feature level 4. */
+  integersAtLevel3?(a: bigint, b: bigint): bigint | undefined;
   floats(a: number, b: number): number;
 }
 
@@ -32,12 +35,24 @@ function parseOperand(args: Args): Assignment {
   return { ...request, value };
 }
 
-/** Integers give an integer for as long as it fits 64 bits. */
-function calculate(arithmetic: Arithmetic, left: string, right: string): string {
+/** Integers give an integer. One beyond 64 bits is an error, and below feature level 4 a rounded float. */
+function calculate(
+  arithmetic: Arithmetic,
+  left: string,
+  right: string,
+  level: FeatureLevel,
+): string {
+  const isStrict = level >= FOURTH_LEVEL;
+  const integers = (isStrict ? undefined : arithmetic.integersAtLevel3) ?? arithmetic.integers;
   const a = integerOf(left);
   const b = integerOf(right);
-  const exact = a === undefined || b === undefined ? undefined : arithmetic.integers(a, b);
+  const exact = a === undefined || b === undefined ? undefined : integers(a, b);
   if (exact !== undefined && BigInt.asIntN(64, exact) === exact) return String(exact);
+  if (exact !== undefined && isStrict) {
+    throw new JsonError(
+      'OVERFLOW numeric overflow: the result does not fit a signed 64-bit integer',
+    );
+  }
   const result = arithmetic.floats(Number(left), Number(right));
   if (!Number.isFinite(result)) throw new JsonError('OVERFLOW result is not a number');
   return floatText(result);
@@ -55,7 +70,12 @@ function numberCommand(name: string, summary: string, arithmetic: Arithmetic): D
     run(draft, request) {
       const results = changeEach(draft, request, 'number', (reader, node, edits) => {
         draft.budget.spendSteps(NUMBER_STEPS + request.value.length);
-        const result = calculate(arithmetic, reader.text(node), request.value);
+        const result = calculate(
+          arithmetic,
+          reader.text(node),
+          request.value,
+          draft.keyspace.level,
+        );
         edits.push(replacement(reader, node, result));
         return result;
       });
@@ -100,7 +120,9 @@ export const numpowby: DataCommand = numberCommand(
   'json.numpowby',
   'Raises the numbers at a path to a whole power.',
   {
-    integers: (a, b) => (b >= 0n && b < 64n ? a ** b : undefined),
+    // From 64 on, only the parity of the exponent matters: any base but -1, 0 and 1 overflows.
+    integers: (a, b) => (b < 0n ? undefined : a ** (b < 64n ? b : 64n + (b % 2n))),
+    integersAtLevel3: (a, b) => (b >= 0n && b < 64n ? a ** b : undefined),
     floats: power,
   },
 );

@@ -1,14 +1,16 @@
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { addition, replacement } from '../../keyspace/json/edits.ts';
 import { excerpt, JsonError } from '../../keyspace/json/error.ts';
 import type { Parsed } from '../../keyspace/json/parse.ts';
 import { isStatic } from '../../keyspace/json/path.ts';
 import { Selector } from '../../keyspace/json/select.ts';
 import type { Args } from '../../resp/args.ts';
-import { OK } from '../../resp/reply.ts';
-import type { DataCommand } from '../command.ts';
+import { OK, type Reply } from '../../resp/reply.ts';
+import type { Call, DataCommand } from '../command.ts';
 import { wrongArity } from '../errors.ts';
 import { jsonWrite, readTarget, type Target } from './define.ts';
 import type { Draft } from './draft.ts';
+import { documentEffect } from './effect.ts';
 import { FLOAT_TYPES, type FloatType, roundArrays } from './float-arrays.ts';
 import { Matches } from './matches.ts';
 
@@ -87,9 +89,10 @@ function addMember(draft: Draft, key: string, matches: Matches, value: Parsed): 
   return true;
 }
 
-/** For commands that have no reply for a path that cannot be created. */
-export function assignOrFail(draft: Draft, target: Target, value: Parsed): void {
-  if (assign(draft, target, value)) return;
+/** For JSON.MERGE and JSON.MSET. False: the path cannot be created, which is an error at feature level 3. */
+export function assignIfPossible(draft: Draft, target: Target, value: Parsed): boolean {
+  if (assign(draft, target, value)) return true;
+  if (draft.keyspace.level >= FOURTH_LEVEL) return false;
   const path = excerpt(target.path.text);
   throw new JsonError(
     `NONEXISTENT Path '${path}' does not exist and cannot be created. Set its parent first`,
@@ -111,22 +114,45 @@ export const set: DataCommand = jsonWrite<SetRequest>({
   },
 });
 
-export const mset: DataCommand = jsonWrite<readonly Assignment[]>({
+interface Part extends Assignment {
+  /** Whether `run` has set it, for replicas. */
+  isDone: boolean;
+}
+
+function runMset(draft: Draft, parts: readonly Part[]): Reply {
+  draft.budget.put(parts.length);
+  for (const part of parts) part.isDone = assignIfPossible(draft, part, draft.parse(part.value));
+  return parts.every(({ isDone }) => isDone) ? OK : null;
+}
+
+/** Valkey and feature level 3 refuse a part that cannot be created, so replicas get only the others. */
+function msetEffect(call: Call): void {
+  const parts = call.request as readonly Part[];
+  const isPortable =
+    parts.every(({ path }) => isStatic(path)) &&
+    new Set(parts.map(({ key }) => key)).size === parts.length;
+  documentEffect(call, isPortable, () => {
+    const done = parts.filter(({ isDone }) => isDone);
+    if (done.length === parts.length) call.repeat();
+    else
+      call.send(['JSON.MSET', ...done.flatMap(({ key, path, value }) => [key, path.text, value])]);
+  });
+}
+
+export const mset: DataCommand = jsonWrite<readonly Part[]>({
   name: 'json.mset',
   arity: -4,
   grows: true,
   keys: [{ first: 1, last: -1, step: 3, access: 'RW', effects: ['access', 'update'] }],
-  isPortable: (assignments) =>
-    new Set(assignments.map(({ key }) => key)).size === assignments.length,
+  effect: msetEffect,
   syntax: 'key path value [key path value ...]',
-  summary: 'Sets values in several documents: all of them, or none.',
+  summary: 'Sets values in several documents at once.',
   parse(args) {
     if (args.count % 3 !== 1) throw new JsonError(wrongArity('json.mset').text);
-    return Array.from({ length: (args.count - 1) / 3 }, (_, i) => readAssignment(args, 1 + 3 * i));
+    return Array.from({ length: (args.count - 1) / 3 }, (_, i) => {
+      const { key, path, value } = readAssignment(args, 1 + 3 * i);
+      return { key, path, value, isDone: false };
+    });
   },
-  run(draft, assignments) {
-    draft.budget.put(assignments.length);
-    for (const one of assignments) assignOrFail(draft, one, draft.parse(one.value));
-    return OK;
-  },
+  run: runMset,
 });

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { replayed } from '../feed/fed-dataset.ts';
+import { FedDataset, replayed } from '../feed/fed-dataset.ts';
 
 /** What replicas get for a command on this document. */
 function sent(document: string, command: string): string {
@@ -10,6 +10,13 @@ function sent(document: string, command: string): string {
 
 t.test('a command that all servers run alike is repeated', async (t) => {
   t.equal(sent('[1]', 'JSON.ARRAPPEND k $ 2'), 'JSON.ARRAPPEND k $ 2');
+});
+
+t.test('JSON.MSET is sent without the parts that it could not set', async (t) => {
+  const data = new FedDataset('JSON.SET a $ {}', 'JSON.SET b $ {}');
+  t.same(data.apply('JSON.MSET a $.x.y 1 b $.x 2'), ['JSON.MSET b $.x 2']);
+  t.same(data.apply('JSON.MSET a $.x.y 1'), []);
+  t.same(data.apply('JSON.MSET a $.x 1 b $.x 3'), ['JSON.MSET a $.x 1 b $.x 3']);
 });
 
 t.test('any other sends its result, unless the document is large', async (t) => {

@@ -24,7 +24,7 @@ const CASES: readonly [string | null, string, unknown, (string | null)?][] = [
   [null, 'SET $ [0.1,0.123456789] FPHA FP32', 'OK', '[0.1,0.12345679]'],
   [null, 'SET $ [1e5] FPHA FP16', /value out of range for FP16/],
   ['{"a":1}', 'MSET $.b {} k $.b.c 2', 'OK', '{"a":1,"b":{"c":2}}'],
-  ['{"a":1}', 'MSET $.a 2 k $.x.y 2', /^NONEXISTENT/],
+  ['{"a":1}', 'MSET $.a 2 k $.x.y 2', null, '{"a":2}'],
   ['{"a":1}', 'MSET $ 2 other $ nonsense', /^SYNTAXERR/],
   [
     '{"a":1,"b":{"c":1}}',
@@ -39,7 +39,7 @@ const CASES: readonly [string | null, string, unknown, (string | null)?][] = [
     '{"a":{"a":{"a":{"x":1},"x":1},"x":2}}',
   ],
   ['{"a":1}', 'MERGE $.b 8', 'OK', '{"a":1,"b":8}'],
-  ['{"a":1}', 'MERGE $.x.y 8', /^NONEXISTENT/],
+  ['{"a":1}', 'MERGE $.x.y 8', null],
   ['{"a":1,"b":2}', 'GET a $.b', '{"a":[1],"$.b":[2]}'],
   ['{"a":1,"b":2}', 'GET a b', '{"a":1,"b":2}'],
   ['{"a":1}', 'GET .b', /^NONEXISTENT Path '.b' does not exist/],

@@ -4,6 +4,7 @@ import { Harness } from '../harness.ts';
 /** The reply, and the document afterwards. */
 type Outcome = readonly [unknown, string];
 
+const MOST = '9223372036854775807';
 const TASKS = '[{"s":"done"},{"s":"open"},{"id":3}]';
 
 /** A document, a command without its key, and its outcomes at feature levels 3 and 4. */
@@ -14,6 +15,19 @@ const CASES: readonly [string, string, Outcome, Outcome][] = [
   ['[[1]]', 'DEL $[?(@[0::-1])]', [0, '[[1]]'], [/^SYNTAXERR/, '[[1]]']],
   ['[1,2]', 'SET $[1:-3:-1] 0', ['OK', '[1,0]'], ['OK', '[0,0]']],
   ['[[[1]]]', 'NUMINCRBY $..*..* 1', ['[null,2]', '[[[2]]]'], ['[null,2]', '[[[2]]]']],
+  [MOST, 'NUMINCRBY . 1', ['9.223372036854776e+18', '9.223372036854776e+18'], [/^OVERFLOW/, MOST]],
+  [
+    `[1,${MOST}]`,
+    'NUMMULTBY [*] -2',
+    ['-1.8446744073709552e+19', '[-2,-1.8446744073709552e+19]'],
+    [/^OVERFLOW/, `[1,${MOST}]`],
+  ],
+  ['2', 'NUMPOWBY . 100', ['1.2676506002282294e+30', '1.2676506002282294e+30'], [/^OVERFLOW/, '2']],
+  ['-1', 'NUMPOWBY . 101', ['-1.0', '-1.0'], ['-1', '-1']],
+  ['1e19', 'NUMINCRBY . 1', ['1e+19', '1e+19'], ['1e+19', '1e+19']],
+  ['{}', 'MERGE $.x.y 1', [/^NONEXISTENT/, '{}'], [null, '{}']],
+  ['{}', 'MSET $.a 1 k $.x.y 2 k $.b 3', [/^NONEXISTENT/, '{}'], [null, '{"a":1,"b":3}']],
+  ['{}', 'MSET $.a 1 none $.b 2', [/at the root/, '{}'], [/at the root/, '{}']],
 ];
 
 for (const [before, line, ...outcomes] of CASES) {

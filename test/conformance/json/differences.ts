@@ -125,6 +125,12 @@ const DIFFERENCES: Record<string, (it: ReturnType<typeof describe>) => boolean> 
     it.matches.length > 1 &&
     /ARR(APPEND|INSERT|POP|TRIM)|TOGGLE/.test(it.name) &&
     isDeepStrictEqual(it.ours.documents, it.theirs.documents),
+  'an integer result beyond 64 bits is an error': (it) =>
+    /^NUM/.test(it.name) &&
+    errorOf(it.ours).startsWith('OVERFLOW') &&
+    isDeepStrictEqual(it.ours.documents, it.before),
+  'JSON.MSET passes over a part whose parent is missing': (it) =>
+    it.name === 'MSET' && it.ours.reply === null && errorOf(it.theirs) !== '',
   'JSON.MSET is atomic': (it) =>
     it.name === 'MSET' && (it.words[1] === it.words[4] || errorOf(it.ours) !== ''),
   'a JSONPath on a missing key is an error': (it) =>

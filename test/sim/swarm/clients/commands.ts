@@ -30,7 +30,7 @@ export function existsAt(level: number, name: string): boolean {
 /** Whether feature level 4 may run the command otherwise than level 3. */
 export function changesAtLevel4(words: Words): boolean {
   const line = words.join(' ');
-  if (/^json\./i.test(line)) return /\[\?|:-1\]|\.\./.test(line);
+  if (/^json\./i.test(line)) return /^json\.(mset|merge|num)|\[\?|:-1\]|\.\./i.test(line);
   return /^z(union|inter).* aggregate count/is.test(line);
 }
 
