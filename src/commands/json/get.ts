@@ -1,3 +1,4 @@
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { charsOf } from '../../budget/budget.ts';
 import { JsonDocument } from '../../keyspace/json/document.ts';
 import { JsonError } from '../../keyspace/json/error.ts';
@@ -8,6 +9,7 @@ import type { Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import type { DataCommand, RunContext } from '../command.ts';
 import { jsonRead } from './define.ts';
+import { expanded, type Formatted, takeFormat } from './expand.ts';
 import { checkReplyLength, type Layout, layOut } from './layout.ts';
 import { Matches, readDocument } from './matches.ts';
 
@@ -39,9 +41,16 @@ function parseGet(args: Args): GetRequest {
   return { key: args.string(1), paths, layout };
 }
 
-function runGet(context: RunContext, { key, paths, layout }: GetRequest): Reply {
+function runGet(context: RunContext, request: GetRequest): Reply {
+  const { key, layout } = request;
   const document = readDocument(context, key);
   if (document === undefined) return null;
+  const hasOption = request.paths.length > 1 && context.keyspace.level >= FOURTH_LEVEL;
+  const formatted = hasOption ? takeFormat(request.paths) : undefined;
+  if (formatted !== undefined && formatted.format !== 'STRING') {
+    return getExpanded(context, document, formatted, layout);
+  }
+  const { paths } = formatted ?? request;
   const isLegacy = paths.every((path) => path.isLegacy);
   const textAt = (path: JsonPath): string => textOf(new Matches(document, path, context), isLegacy);
   let text: string;
@@ -51,6 +60,22 @@ function runGet(context: RunContext, { key, paths, layout }: GetRequest): Reply 
     text = `{${joined([...distinct].map(([name, path]) => `${quote(name)}:${textAt(path)}`))}}`;
   }
   return layout === undefined ? text : layOut(text, layout, context.budget);
+}
+
+/** A list of matches for each path, also for a legacy one. */
+function getExpanded(
+  context: RunContext,
+  document: JsonDocument,
+  { format, paths }: Formatted,
+  layout: Layout | undefined,
+): Reply {
+  const laidOut = (text: string): string =>
+    layout === undefined ? text : layOut(text, layout, context.budget);
+  const asText = format === 'EXPAND1' ? laidOut : undefined;
+  return (paths.length === 0 ? [LEGACY_ROOT] : paths).map((path) => {
+    const { reader, nodes } = new Matches(document, path, context);
+    return nodes.map((node) => expanded(reader, node, asText));
+  });
 }
 
 function textOf(matches: Matches, isLegacy: boolean): string {
@@ -66,7 +91,8 @@ function joined(texts: readonly string[]): string {
 export const get: DataCommand = jsonRead<GetRequest>({
   name: 'json.get',
   arity: -2,
-  syntax: 'key [INDENT indent] [NEWLINE newline] [SPACE space] [path [path ...]]',
+  syntax:
+    'key [INDENT indent] [NEWLINE newline] [SPACE space] [FORMAT <STRING | EXPAND1 | EXPAND>] [path [path ...]]',
   summary: 'Returns the values at one or more paths as JSON text.',
   parse: parseGet,
   run: runGet,

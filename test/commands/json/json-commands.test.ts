@@ -42,6 +42,8 @@ const CASES: readonly [string | null, string, unknown, (string | null)?][] = [
   ['{"a":1}', 'MERGE $.x.y 8', null],
   ['{"a":1,"b":2}', 'GET a $.b', '{"a":[1],"$.b":[2]}'],
   ['{"a":1,"b":2}', 'GET a b', '{"a":1,"b":2}'],
+  ['{"format":1,"b":2}', 'GET format b', '{"format":1,"b":2}'],
+  ['{"a":1}', 'GET format string', '{"a":1}'],
   ['{"a":1}', 'GET .b', /^NONEXISTENT Path '.b' does not exist/],
   [
     '{"a":[1,{}],"b":",:"}',
@@ -112,6 +114,20 @@ t.test('in RESP3, numbers and types come in arrays', async (t) => {
   t.equal(writer.view().toString().replaceAll('\r\n', ' '), '*3 :2 ,1.5 _ *1 *1 $5 array ');
 });
 
+t.test('FORMAT EXPAND answers with the types of RESP3, and EXPAND1 only for scalars', async (t) => {
+  const h = new Harness();
+  h.call('JSON.SET', 'k', '$', '{"a":[1,0.5,true,null,"x",{"b":[]}]}');
+  const sent = (...words: string[]): string => {
+    const writer = new ReplyWriter();
+    writer.write(h.reply('JSON.GET', 'k', ...words), 3);
+    return writer.view().toString().replaceAll('\r\n', ' ');
+  };
+  t.equal(sent('FORMAT', 'EXPAND'), '*1 *1 %1 $1 a *6 :1 ,0.5 #t _ $1 x %1 $1 b *0 ');
+  t.equal(sent('$.a[0,1]', 'FORMAT', 'EXPAND', '.none'), '*2 *2 :1 ,0.5 *0 ');
+  t.equal(sent('FORMAT', 'EXPAND1', '$.a.*'), '*1 *6 :1 ,0.5 #t _ $3 "x" $8 {"b":[]} ');
+  t.equal(sent('FORMAT', 'EXPAND1', 'SPACE', '_', '$.a[5]'), '*1 *1 $9 {"b":_[]} ');
+});
+
 t.test('a document is a type of its own, and keeps its TTL when it is replaced', async (t) => {
   const h = new Harness();
   h.call('SET', 's', '1');
@@ -153,6 +169,7 @@ t.test('a short command that multiplies its work is refused by the budget', asyn
   h.call('JSON.SET', 'k', '$', text);
   for (const words of [
     ['JSON.GET', 'k', `$${'[0,0]'.repeat(40)}`],
+    ['JSON.GET', 'k', 'FORMAT', 'EXPAND', ...Array(100).fill('$')],
     ['JSON.GET', 'k', 'INDENT', ' '.repeat(10_000)],
     ['JSON.SET', 'k', '$.*', `"${'x'.repeat(10_000)}"`],
   ]) {

@@ -25,6 +25,7 @@ const CASES: readonly [string, string, Outcome, Outcome][] = [
   ['2', 'NUMPOWBY . 100', ['1.2676506002282294e+30', '1.2676506002282294e+30'], [/^OVERFLOW/, '2']],
   ['-1', 'NUMPOWBY . 101', ['-1.0', '-1.0'], ['-1', '-1']],
   ['1e19', 'NUMINCRBY . 1', ['1e+19', '1e+19'], ['1e+19', '1e+19']],
+  ['[1]', 'GET FORMAT STRING $', ['{"FORMAT":[],"STRING":[],"$":[[1]]}', '[1]'], ['[[1]]', '[1]']],
   ['{}', 'MERGE $.x.y 1', [/^NONEXISTENT/, '{}'], [null, '{}']],
   ['{}', 'MSET $.a 1 k $.x.y 2 k $.b 3', [/^NONEXISTENT/, '{}'], [null, '{"a":1,"b":3}']],
   ['{}', 'MSET $.a 1 none $.b 2', [/at the root/, '{}'], [/at the root/, '{}']],
