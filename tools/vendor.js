@@ -22,8 +22,10 @@ const BUNDLED = {
   '@peculiar/x509': "export * from '@peculiar/x509';",
   ldapts: "export * from 'ldapts';",
   msgpackr: "export * from 'msgpackr';",
+  porter2: "export { stem } from 'porter2';",
   'prom-client': "export { default as Registry } from 'prom-client/lib/registry.js';",
   'reflect-metadata': "import 'reflect-metadata';",
+  'snowball-stemmers': "export { newStemmer } from 'snowball-stemmers';",
 };
 
 function sourceOf(name) {
