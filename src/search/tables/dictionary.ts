@@ -99,6 +99,11 @@ export class Dictionary implements CellOwners {
     return ids;
   }
 
+  /** The first id whose text is not before this one, or {@link NONE}. */
+  firstFrom(text: string): number {
+    return this.#order.at(this.#seek(text));
+  }
+
   /** See {@link SortedIds.nth}. */
   nth(rank: number, fromEnd: boolean): number {
     return this.#order.nth(rank, fromEnd);

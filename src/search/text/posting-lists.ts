@@ -1,0 +1,175 @@
+import { ByteLists, putVarint, readVarints, varintBytes } from '../tables/byte-lists.ts';
+import { Column, IdPool, type Meter, NONE } from '../tables/column.ts';
+import { Records } from '../tables/records.ts';
+import { Scratch } from '../tables/scratch.ts';
+
+// The places of a term's record.
+const LIVE = 0;
+const DEAD = 1;
+/** The revision of its last posting. */
+const LAST = 2;
+// The places of a revision's record.
+const DOCUMENT = 0;
+const POSTINGS = 1;
+
+/** A full list grows by a half while it is short, and then by a quarter. */
+const SHORT_LIST_BYTES = 1024;
+
+/** The documents that have a term, and how often. The arrays are valid until the next list is read. */
+export interface Occurrences {
+  readonly documents: Int32Array;
+  readonly frequencies: Int32Array;
+  readonly count: number;
+}
+
+const documentScratch: Scratch = new Scratch();
+const frequencyScratch: Scratch = new Scratch();
+const numberScratch: Scratch = new Scratch();
+
+/**
+ * The inverted index. A posting names a revision of a document, so a change only appends, and retires the
+ * old revision. A list drops its dead postings when they are a third of it, and the id of a revision is
+ * used again once no list has it.
+ *
+ * A posting is two or three varints: the signed distance from the previous revision, the bits of its fields
+ * above a bit for "the frequency is not 1", and that frequency.
+ */
+export class PostingLists {
+  readonly #lists: ByteLists;
+  readonly #terms: Records;
+  readonly #revisions: Records;
+  readonly #revisionIds: IdPool;
+  readonly #revisionOf: Column;
+  /** The live postings of all terms. */
+  size = 0;
+
+  constructor(meter: Meter) {
+    this.#lists = new ByteLists(meter);
+    this.#terms = new Records(meter, LAST + 1);
+    this.#revisions = new Records(meter, POSTINGS + 1);
+    this.#revisionIds = new IdPool(meter);
+    this.#revisionOf = new Column(meter);
+  }
+
+  /** The number of documents with this term. */
+  count(term: number): number {
+    return this.#terms.has(term) ? this.#terms.get(term, LIVE) : 0;
+  }
+
+  /**
+   * Retires the document's revision, each of whose terms must be passed to {@link remove}. Returns the next
+   * revision, for which so many postings must be added.
+   */
+  revise(document: number, postings: number): number {
+    const old = this.#revisionOf.get(document);
+    if (old !== NONE) this.#revisions.set(old, DOCUMENT, NONE);
+    const revision = postings === 0 ? NONE : this.#revisionIds.take();
+    this.#revisionOf.set(document, revision);
+    if (revision === NONE) return NONE;
+    this.#revisions.reserve(revision);
+    this.#revisions.set(revision, DOCUMENT, document);
+    this.#revisions.set(revision, POSTINGS, postings);
+    return revision;
+  }
+
+  /** Returns the new {@link count}, as does {@link remove}. */
+  add(term: number, revision: number, fields: number, frequency: number): number {
+    const lists = this.#lists;
+    this.#terms.reserve(term);
+    const step = zigzag(revision - this.#terms.get(term, LAST));
+    const flags = 2 * fields + (frequency === 1 ? 0 : 1);
+    const old = lists.length(term);
+    const length =
+      old + varintBytes(step) + varintBytes(flags) + (frequency === 1 ? 0 : varintBytes(frequency));
+    if (length > lists.capacity(term))
+      lists.resize(term, length + (length >> (length < SHORT_LIST_BYTES ? 1 : 2)));
+    const bytes = lists.bytes(term);
+    const at = putVarint(bytes, putVarint(bytes, lists.start(term) + old, step), flags);
+    if (frequency !== 1) putVarint(bytes, at, frequency);
+    lists.setLength(term, length);
+    this.#terms.set(term, LAST, revision);
+    this.size++;
+    return this.#terms.add(term, LIVE, 1);
+  }
+
+  remove(term: number): number {
+    const live = this.#terms.add(term, LIVE, -1);
+    if (2 * this.#terms.add(term, DEAD, 1) > live) this.#compact(term);
+    this.size--;
+    return live;
+  }
+
+  /** The documents that have the term in a field with one of these bits, in no order. */
+  read(term: number, fields: number): Occurrences {
+    const lists = this.#lists;
+    const revisions = this.#revisions;
+    const bytes = lists.bytes(term);
+    const documents = documentScratch.take(this.count(term) + 1);
+    const frequencies = frequencyScratch.take(this.count(term) + 1);
+    let count = 0;
+    let revision = 0;
+    for (let at = lists.start(term), end = at + lists.length(term); at < end; ) {
+      const step = varintAt(bytes, at);
+      at += varintBytes(step);
+      const flags = varintAt(bytes, at);
+      at += varintBytes(flags);
+      let frequency = 1;
+      if ((flags & 1) === 1) {
+        frequency = varintAt(bytes, at);
+        at += varintBytes(frequency);
+      }
+      revision += unzigzag(step);
+      const document = revisions.get(revision, DOCUMENT);
+      documents[count] = document;
+      frequencies[count] = frequency;
+      if (document !== NONE && ((flags >> 1) & fields) !== 0) count++;
+    }
+    return { documents, frequencies, count };
+  }
+
+  /** In place: the distance over two postings takes no more bytes than both did. */
+  #compact(term: number): void {
+    const lists = this.#lists;
+    const numbers = numberScratch.take(lists.length(term));
+    const count = readVarints(lists, term, numbers);
+    const bytes = lists.bytes(term);
+    let at = lists.start(term);
+    let last = 0;
+    for (let i = 0, revision = 0; i < count; ) {
+      revision += unzigzag(numbers[i++] as number);
+      const flags = numbers[i++] as number;
+      const frequency = (flags & 1) === 1 ? (numbers[i++] as number) : 1;
+      if (this.#revisions.get(revision, DOCUMENT) === NONE) {
+        if (this.#revisions.add(revision, POSTINGS, -1) === 0) this.#revisionIds.giveBack(revision);
+        continue;
+      }
+      at = putVarint(bytes, putVarint(bytes, at, zigzag(revision - last)), flags);
+      if (frequency !== 1) at = putVarint(bytes, at, frequency);
+      last = revision;
+    }
+    const length = at - lists.start(term);
+    lists.setLength(term, length);
+    if (3 * length < lists.capacity(term)) lists.resize(term, length + (length >> 1));
+    this.#terms.set(term, LAST, last);
+    this.#terms.set(term, DEAD, 0);
+  }
+}
+
+function varintAt(bytes: Buffer, start: number): number {
+  let byte = bytes[start] as number;
+  let number = byte & 0x7f;
+  for (let at = start + 1, shift = 7; byte >= 0x80; shift += 7) {
+    byte = bytes[at++] as number;
+    number |= (byte & 0x7f) << shift;
+  }
+  return number;
+}
+
+/** Small numbers of either sign become small positive ones. */
+function zigzag(number: number): number {
+  return (number << 1) ^ (number >> 31);
+}
+
+function unzigzag(number: number): number {
+  return (number >>> 1) ^ -(number & 1);
+}
