@@ -121,6 +121,7 @@ const DETERMINISTIC: Readonly<Record<string, readonly string[]>> = {
   'src/admin/options.ts': ['node:util'],
   'src/base/paths.ts': ['node:path'],
   'src/base/sha1.ts': ['node:crypto'],
+  'src/search/text/stemmers.ts': ['node:module'],
   'src/base/xxh3.ts': ['hash-wasm', 'node:module', 'await'],
 };
 

@@ -15,9 +15,7 @@ export const MOVED = [
     ...['extract', 'fields', 'indexes', 'large-fields', 'search-index'].map(
       (name) => `contents/${name}`,
     ),
-    ...['conditions', 'matcher', 'parser', 'ranking', 'scanner', 'search', 'syntax'].map(
-      (name) => `query/${name}`,
-    ),
+    ...['matcher', 'parser', 'ranking', 'search', 'syntax'].map((name) => `query/${name}`),
     ...['column', 'dictionary', 'id-sets', 'kernels', 'postings', 'sorted-ids', 'vector-rows'].map(
       (name) => `tables/${name}`,
     ),
@@ -25,6 +23,11 @@ export const MOVED = [
     `commands/search/${name}`,
     `${name.includes('/') ? '../' : ''}../../search/${name}.js`,
   ]),
+  ...['conditions', 'scanner'].map((name) => [
+    `commands/search/query/${name}`,
+    `../../../search/level-3/${name}.js`,
+  ]),
+  ['commands/search/group-parts', './merge-parts.js'],
   ['commands/load/source-command', '../search/replication/changes.js'],
   ['keyspace/keyspace', './active-expiry.js'],
   ['library/options', './command-line.js'],

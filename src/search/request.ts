@@ -1,94 +1,73 @@
-import { excerpt, refuse, unsupported } from './errors.ts';
+import { type FeatureLevel, FOURTH_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
+import { unsupported } from './errors.ts';
+import { QueryOptions } from './query/options.ts';
 import { MAX_FIELDS } from './schema.ts';
 import { unknownArgument, Words } from './words.ts';
 
 const MAX_RESULTS = 1_000_000;
-const MAX_QUERY_BYTES: number = 1024 ** 2;
-const FULL_TEXT =
-  /^(WITHSCORES|EXPLAINSCORE|SCORER|WITHPAYLOADS|PAYLOAD|SUMMARIZE|HIGHLIGHT|SLOP|INORDER|LANGUAGE|EXPANDER)$/;
+const UNSUPPORTED = /^(EXPLAINSCORE|WITHPAYLOADS|PAYLOAD|SUMMARIZE)$/;
+const NEW_AT_LEVEL_4 = /^(WITHSCORES|SCORER|HIGHLIGHT|SLOP|INORDER|LANGUAGE|EXPANDER)$/;
 
-/** The arguments of FT.SEARCH. The query is parsed when it runs, because that needs the schema. */
+export interface Highlight {
+  /** By their names in the schema. Null: all TEXT fields. */
+  readonly fields: readonly string[] | null;
+  readonly open: string;
+  readonly close: string;
+}
+
+/** The arguments of FT.SEARCH. */
 export class SearchRequest {
   readonly index: string;
-  readonly query: string;
-  readonly parameters: Map<string, string> = new Map();
-  readonly filters: { type: 'NUMERIC' | 'GEO'; name: string; words: readonly string[] }[] = [];
-  inKeys: readonly string[] | null = null;
-  inFields: readonly string[] | null = null;
+  readonly options: QueryOptions;
   /** What to return, by its name in the reply. Null: the whole document. */
   returned: Map<string, string> | null = null;
+  highlight: Highlight | null = null;
   sortBy: string | null = null;
   isDescending = false;
   offset = 0;
   limit = 10;
-  dialect = 1;
-  /** Milliseconds that it may wait for its index to be built; 0: as long as any command waits. */
-  timeout = 0;
   hasContent = true;
+  hasScores = false;
   hasSortKeys = false;
-  keepsStopWords = false;
+  /** As at feature level 3: keys break ties, and scores do not count. */
+  isByKey: boolean;
 
-  constructor(given: readonly string[]) {
+  constructor(given: readonly string[], level: FeatureLevel = NEWEST_LEVEL) {
     const words = new Words(given);
     this.index = words.next('the index');
-    this.query = words.next('the query');
-    if (this.query.length > MAX_QUERY_BYTES)
-      refuse(`ERR a query is limited to ${MAX_QUERY_BYTES} bytes`);
-    while (words.left > 0) this.#readOption(words.next('FT.SEARCH').toUpperCase(), words);
+    this.options = new QueryOptions(words.next('the query'));
+    this.isByKey = level < FOURTH_LEVEL;
+    while (words.left > 0) {
+      const option = words.next('FT.SEARCH').toUpperCase();
+      if (UNSUPPORTED.test(option) || (this.isByKey && NEW_AT_LEVEL_4.test(option)))
+        unsupported(`the full-text option ${option}`);
+      if (this.isByKey && option === 'BM25STD_TANH_FACTOR') unknownArgument(option);
+      if (!this.options.read(option, words)) this.#readOption(option, words);
+    }
+    const isRanked = this.sortBy === null && !/=>\s*\[\s*KNN\b/i.test(this.options.text);
+    if (this.limit > 0 && (this.hasScores || isRanked))
+      this.options.scores = this.hasScores ? 'shown' : 'order';
   }
 
   #readOption(option: string, words: Words): void {
-    switch (option) {
-      case 'NOCONTENT':
-        this.hasContent = false;
-        break;
-      case 'WITHSORTKEYS':
-        this.hasSortKeys = true;
-        break;
-      case 'NOSTOPWORDS':
-        this.keepsStopWords = true;
-        break;
-      case 'LIMIT':
-        this.offset = words.integer(option, 0, MAX_RESULTS);
-        this.limit = words.integer(option, 0, MAX_RESULTS);
-        break;
-      case 'SORTBY':
-        this.sortBy = words.next(option).replace(/^@/, '');
-        this.isDescending = words.option('ASC', 'DESC') === 'DESC';
-        break;
-      case 'RETURN':
-        this.#readReturned(new Words(words.list(option, 3 * MAX_FIELDS)));
-        break;
-      case 'PARAMS':
-        this.#readParameters(new Words(words.list(option)));
-        break;
-      case 'DIALECT':
-        this.dialect = words.integer(option, 1, 4);
-        break;
-      case 'INKEYS':
-        this.inKeys = words.list(option);
-        break;
-      case 'INFIELDS':
-        this.inFields = words.list(option, MAX_FIELDS);
-        break;
-      case 'FILTER':
-        this.filters.push({
-          type: 'NUMERIC',
-          name: words.next(option),
-          words: words.take(option, 2),
-        });
-        break;
-      case 'GEOFILTER':
-        this.filters.push({ type: 'GEO', name: words.next(option), words: words.take(option, 4) });
-        break;
-      case 'TIMEOUT':
-        this.timeout = words.integer(option);
-        break;
-      default:
-        if (FULL_TEXT.test(option)) unsupported(`the full-text option ${option}`);
-        // Words are never stemmed, and matches are always counted.
-        if (!/^(VERBATIM|WITHCOUNT|WITHOUTCOUNT)$/.test(option)) unknownArgument(option);
-    }
+    const { filters } = this.options;
+    if (option === 'NOCONTENT') this.hasContent = false;
+    else if (option === 'WITHSCORES') this.hasScores = true;
+    else if (option === 'WITHSORTKEYS') this.hasSortKeys = true;
+    else if (option === 'HIGHLIGHT') this.highlight = readHighlight(words);
+    else if (option === 'RETURN') this.#readReturned(new Words(words.list(option, 3 * MAX_FIELDS)));
+    else if (option === 'LIMIT') {
+      this.offset = words.integer(option, 0, MAX_RESULTS);
+      this.limit = words.integer(option, 0, MAX_RESULTS);
+    } else if (option === 'SORTBY') {
+      this.sortBy = words.next(option).replace(/^@/, '');
+      this.isDescending = words.option('ASC', 'DESC') === 'DESC';
+    } else if (option === 'FILTER')
+      filters.push({ type: 'NUMERIC', name: words.next(option), words: words.take(option, 2) });
+    else if (option === 'GEOFILTER')
+      filters.push({ type: 'GEO', name: words.next(option), words: words.take(option, 4) });
+    // Matches are always counted.
+    else if (option !== 'WITHCOUNT' && option !== 'WITHOUTCOUNT') unknownArgument(option);
   }
 
   #readReturned(words: Words): void {
@@ -99,12 +78,10 @@ export class SearchRequest {
       this.returned.set(words.option('AS') ? words.next('AS') : source, source);
     }
   }
+}
 
-  #readParameters(words: Words): void {
-    while (words.left > 0) {
-      const name = words.next('PARAMS');
-      if (this.parameters.has(name)) refuse(`Duplicate parameter \`${excerpt(name)}\``);
-      this.parameters.set(name, words.next('PARAMS'));
-    }
-  }
+function readHighlight(words: Words): Highlight {
+  const fields = words.option('FIELDS') ? words.list('FIELDS', MAX_FIELDS) : [];
+  const [open = '<b>', close = '</b>'] = words.option('TAGS') ? words.take('TAGS', 2) : [];
+  return { fields: fields.length === 0 ? null : fields, open, close };
 }

@@ -1,11 +1,14 @@
 import { formatDouble } from '../resp/numbers.ts';
-import { MapReply, ProtocolReply, type Reply, SimpleString } from '../resp/reply.ts';
+import { DoubleReply, MapReply, ProtocolReply, type Reply, SimpleString } from '../resp/reply.ts';
 import type { SearchRequest } from './request.ts';
 
 export type Pair = readonly [name: string, value: string];
 
 export interface Hit {
   readonly key: string;
+  /** The entry of its group that has last written it. */
+  readonly version: number;
+  readonly score: number;
   /** What SORTBY orders by; null: the document lacks it, or there is no SORTBY. */
   readonly sortKey: string | number | null;
   /** From the query's vector, or null. */
@@ -32,7 +35,7 @@ function compare(a: Hit['sortKey'], b: Hit['sortKey'], direction = 1): number {
   return a < b ? -direction : direction;
 }
 
-/** The order of a reply is the same on every node, and however the keys are spread over groups. */
+/** The order of a reply is the same on every node. As in Redis, the order of writing breaks ties. */
 export function pageOf<T extends Hit>(
   request: SearchRequest,
   { hits, nearest }: Results<T>,
@@ -44,9 +47,13 @@ export function pageOf<T extends Hit>(
     sorted = sorted
       .sort((a, b) => compare(a.distance, b.distance) || compare(a.key, b.key))
       .slice(0, nearest);
+  const direction = isDescending ? -1 : 1;
   if (nearest === null || sortBy !== null)
     sorted.sort(
-      (a, b) => compare(a.sortKey, b.sortKey, isDescending ? -1 : 1) || compare(a.key, b.key),
+      (a, b) =>
+        (sortBy === null ? compare(b.score, a.score) : compare(a.sortKey, b.sortKey, direction)) ||
+        compare(a.version, b.version, direction) ||
+        compare(a.key, b.key),
     );
   return sorted.slice(from, offset + limit);
 }
@@ -64,13 +71,14 @@ export function namedValues(values: Readonly<Record<string, Reply>>): MapReply {
 }
 
 export function searchReply(
-  { hasContent, hasSortKeys }: SearchRequest,
+  { hasContent, hasScores, hasSortKeys }: SearchRequest,
   total: number,
   page: readonly LoadedHit[],
 ): Reply {
   const flat: Reply[] = [total];
-  const results = page.map(({ key, sortKey, content }) => {
+  const results = page.map(({ key, score, sortKey, content }) => {
     const row: Record<string, Reply> = { id: key };
+    if (hasScores) row['score'] = new DoubleReply(score);
     if (hasSortKeys) row['sortkey'] = sortKeyText(sortKey);
     if (hasContent) row['extra_attributes'] = new MapReply(content);
     flat.push(...Object.values(row));

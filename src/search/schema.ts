@@ -1,8 +1,11 @@
+import { type FeatureLevel, FOURTH_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
 import { charsOf } from '../budget/budget.ts';
 import { JsonError } from '../keyspace/json/error.ts';
 import { type JsonPath, parsePath } from '../keyspace/json/path.ts';
+import { type PathRules, pathRulesAt } from '../keyspace/json/path-rules.ts';
 import { excerpt, refuse, unsupported } from './errors.ts';
 import { DEFAULT_STOP_WORDS, folded } from './terms.ts';
+import { type Language, languageNamed, MISSING_LANGUAGES } from './text/stemmers.ts';
 import { ELEMENT_TYPES, METRICS, type VectorShape } from './vectors.ts';
 import { badArguments, unknownArgument, Words } from './words.ts';
 
@@ -14,8 +17,8 @@ const MAX_DEFINITION_BYTES: number = 256 * 1024;
 const FIELD_TYPES = ['TAG', 'NUMERIC', 'TEXT', 'GEO', 'VECTOR'] as const;
 const COMMON_FLAGS = ['SORTABLE', 'UNF', 'NOINDEX', 'INDEXMISSING'] as const;
 const FLAGS: Readonly<Record<FieldType, readonly FieldFlag[]>> = {
-  TAG: ['CASESENSITIVE', ...COMMON_FLAGS, 'INDEXEMPTY'],
-  TEXT: [...COMMON_FLAGS, 'INDEXEMPTY', 'NOSTEM'],
+  TAG: ['CASESENSITIVE', ...COMMON_FLAGS, 'INDEXEMPTY', 'WITHSUFFIXTRIE'],
+  TEXT: [...COMMON_FLAGS, 'INDEXEMPTY', 'NOSTEM', 'WITHSUFFIXTRIE'],
   NUMERIC: COMMON_FLAGS,
   GEO: COMMON_FLAGS,
   VECTOR: ['INDEXMISSING'],
@@ -29,13 +32,18 @@ const VECTOR_TUNING = [
   'EF_RUNTIME',
   'EPSILON',
 ];
-/** They ask for what holds anyway. */
+/** But for NOFREQS, they save memory in Redis, or allow what is allowed anyway. */
 const INDEX_OPTIONS = ['NOOFFSETS', 'NOHL', 'NOFREQS', 'MAXTEXTFIELDS'];
-const UNSUPPORTED =
-  /^(FILTER|LANGUAGE|(LANGUAGE|SCORE|PAYLOAD)_FIELD|TEMPORARY|NOFIELDS|SKIPINITIALSCAN|INDEXALL)$/;
+const UNSUPPORTED = /^(FILTER|PAYLOAD_FIELD|TEMPORARY|NOFIELDS|SKIPINITIALSCAN)$/;
+const NEW_AT_LEVEL_4 = /^(LANGUAGE|(LANGUAGE|SCORE)_FIELD|INDEXALL)$/;
 
 export type FieldType = (typeof FIELD_TYPES)[number];
-type FieldFlag = (typeof COMMON_FLAGS)[number] | 'INDEXEMPTY' | 'CASESENSITIVE' | 'NOSTEM';
+export type FieldFlag =
+  | (typeof COMMON_FLAGS)[number]
+  | 'INDEXEMPTY'
+  | 'CASESENSITIVE'
+  | 'NOSTEM'
+  | 'WITHSUFFIXTRIE';
 
 /** Where a value is in a document. */
 export interface Source {
@@ -43,6 +51,8 @@ export interface Source {
   readonly identifier: string;
   /** Null for hashes. */
   readonly path: JsonPath | null;
+  /** Absent: those of the newest feature level. */
+  readonly rules?: PathRules;
 }
 
 export interface Field extends Source {
@@ -52,7 +62,15 @@ export interface Field extends Source {
   readonly flags: ReadonlySet<FieldFlag>;
   /** Between tags; empty: a value is one tag. */
   readonly separator: string;
-  readonly vector: (VectorShape & { readonly algorithm: string }) | null;
+  /** Of a text: how many times an occurrence of a word counts. */
+  readonly weight: number;
+  readonly vector: VectorField | null;
+}
+
+export interface VectorField extends VectorShape {
+  readonly algorithm: string;
+  /** The options for an approximate search that the definition has. */
+  readonly tuning: ReadonlyMap<string, number>;
 }
 
 export interface Schema {
@@ -61,37 +79,107 @@ export interface Schema {
   readonly prefixes: readonly string[];
   readonly options: readonly string[];
   readonly stopWords: ReadonlySet<string>;
+  readonly hasOwnStopWords: boolean;
+  /** The language and score of a document, unless it has its own in these fields. */
+  readonly language: Language;
+  readonly languageField: Source | null;
+  readonly score: number;
+  readonly scoreField: Source | null;
+  /** False: a word counts once in a document, however often it is there. */
+  readonly hasFrequencies: boolean;
+  readonly indexesAll: boolean;
+  /** False: it was read at feature level 3, where the words of a text are indexed like tags. */
+  readonly hasFullText: boolean;
   readonly fields: ReadonlyMap<string, Field>;
 }
 
+/** The options of FT.CREATE that have a value. */
+interface Settings {
+  on: Schema['on'];
+  prefixes: string[];
+  stopWords?: string[];
+  language: Language;
+  languageField?: string;
+  score: number;
+  scoreField?: string;
+  indexesAll: boolean;
+}
+
 /** Reads the arguments of FT.CREATE that follow the name. */
-export function readSchema(definition: readonly string[]): Schema {
+export function readSchema(
+  definition: readonly string[],
+  level: FeatureLevel = NEWEST_LEVEL,
+): Schema {
   if (charsOf(definition) + definition.length > MAX_DEFINITION_BYTES)
     refuse(`ERR the definition of an index is limited to ${MAX_DEFINITION_BYTES} bytes`);
   const words = new Words(definition);
   const options: string[] = [];
-  let on: Schema['on'] = 'HASH';
-  let prefixes: string[] = [];
-  let stopWords = DEFAULT_STOP_WORDS.split(' ');
+  const given: Settings = {
+    on: 'HASH',
+    prefixes: [],
+    language: 'english',
+    score: 1,
+    indexesAll: false,
+  };
   while (!words.option('SCHEMA')) {
     const word = words.next('SCHEMA');
     const option = word.toUpperCase();
-    if (option === 'ON') on = words.choice(option, ['HASH', 'JSON']);
-    else if (option === 'PREFIX') prefixes = words.list(option, MAX_PREFIXES);
-    else if (option === 'STOPWORDS') stopWords = words.list(option).map(folded);
-    else if (option === 'SCORE') readWeight(words, option);
-    else if (INDEX_OPTIONS.includes(option)) options.push(option);
-    else if (UNSUPPORTED.test(option)) unsupported(`FT.CREATE with ${option}`);
-    else unknownArgument(word);
+    if (UNSUPPORTED.test(option) || (level < FOURTH_LEVEL && NEW_AT_LEVEL_4.test(option)))
+      unsupported(`FT.CREATE with ${option}`);
+    if (INDEX_OPTIONS.includes(option)) options.push(option);
+    else if (!readSetting(given, option, words, level)) unknownArgument(word);
   }
-  if (prefixes.length === 0) prefixes = [''];
-  return { on, prefixes, options, stopWords: new Set(stopWords), fields: readFields(words, on) };
+  const { on, prefixes, stopWords, languageField, scoreField } = given;
+  const sourceAt = (identifier: string | undefined): Source | null =>
+    identifier === undefined ? null : sourceOf(identifier, on, level);
+  return {
+    ...given,
+    prefixes: prefixes.length === 0 ? [''] : prefixes,
+    options,
+    stopWords: new Set(stopWords ?? DEFAULT_STOP_WORDS.split(' ')),
+    hasOwnStopWords: stopWords !== undefined,
+    languageField: sourceAt(languageField),
+    scoreField: sourceAt(scoreField),
+    hasFrequencies: !options.includes('NOFREQS'),
+    hasFullText: level >= FOURTH_LEVEL,
+    fields: readFields(words, on, level),
+  };
 }
 
-function readFields(words: Words, on: Schema['on']): Map<string, Field> {
+/** Returns false if the option is unknown. */
+function readSetting(to: Settings, option: string, words: Words, level: FeatureLevel): boolean {
+  if (option === 'ON') to.on = words.choice(option, ['HASH', 'JSON']);
+  else if (option === 'PREFIX') to.prefixes = words.list(option, MAX_PREFIXES);
+  else if (option === 'STOPWORDS') to.stopWords = words.list(option).map(folded);
+  else if (option === 'LANGUAGE') to.language = readLanguage(words, 'Invalid language');
+  else if (option === 'LANGUAGE_FIELD') to.languageField = words.next(option);
+  else if (option === 'SCORE') to.score = readWeight(words, option, level, 1);
+  else if (option === 'SCORE_FIELD') to.scoreField = words.next(option);
+  else if (option === 'INDEXALL')
+    to.indexesAll = words.choice(option, ['ENABLE', 'DISABLE']) === 'ENABLE';
+  else return false;
+  return true;
+}
+
+/** `unknown` begins the error for a name that Redis does not know either. */
+export function readLanguage(words: Words, unknown: string): Language {
+  const name = words.next('LANGUAGE');
+  if (MISSING_LANGUAGES.includes(name.toLowerCase())) unsupported(`the language ${name}`);
+  return languageNamed(name) ?? refuse(`${unknown} \`${excerpt(name)}\``);
+}
+
+function sourceOf(identifier: string, on: Schema['on'], level: FeatureLevel): Source {
+  return {
+    identifier,
+    path: on === 'JSON' ? readPath(identifier) : null,
+    rules: pathRulesAt(level),
+  };
+}
+
+function readFields(words: Words, on: Schema['on'], level: FeatureLevel): Map<string, Field> {
   const fields = new Map<string, Field>();
   do {
-    const field = readField(words, on);
+    const field = readField(words, on, level);
     if (fields.has(field.name)) refuse(`Duplicate field in schema - ${excerpt(field.name)}`);
     if (fields.size === MAX_FIELDS) refuse(`Schema is limited to ${MAX_FIELDS} fields`);
     fields.set(field.name, field);
@@ -99,28 +187,37 @@ function readFields(words: Words, on: Schema['on']): Map<string, Field> {
   return fields;
 }
 
-function readField(words: Words, on: Schema['on']): Field {
+function readField(words: Words, on: Schema['on'], level: FeatureLevel): Field {
   const identifier = words.next('SCHEMA');
   const name = words.option('AS') ? words.next('AS') : identifier;
   if (words.option('GEOSHAPE')) unsupported('GEOSHAPE');
   const type =
     words.option(...FIELD_TYPES) ?? refuse(`Invalid field type for field \`${excerpt(name)}\``);
   const vector = type === 'VECTOR' ? readVector(words) : null;
-  const flags = new Set<FieldFlag>(type === 'TEXT' ? ['NOSTEM'] : []);
+  const flags = new Set<FieldFlag>(type === 'TEXT' && level < FOURTH_LEVEL ? ['NOSTEM'] : []);
+  const known = FLAGS[type].filter((flag) => level >= FOURTH_LEVEL || flag !== 'WITHSUFFIXTRIE');
   let separator = on === 'HASH' ? ',' : '';
+  let weight = 1;
   for (;;) {
-    const flag = words.option<FieldFlag>(...FLAGS[type]);
+    const flag = words.option<FieldFlag>(...known);
     if (flag !== undefined) flags.add(flag);
     else if (type === 'TAG' && words.option('SEPARATOR')) separator = readSeparator(words);
-    else if (type === 'TEXT' && words.option('WEIGHT')) readWeight(words, 'WEIGHT');
+    else if (type === 'TEXT' && words.option('WEIGHT')) weight = readWeight(words, 'WEIGHT', level);
     else break;
   }
   if (flags.has('SORTABLE') && (type === 'NUMERIC' || on === 'JSON')) flags.add('UNF');
   const refused = words.option('PHONETIC', 'WITHSUFFIXTRIE');
   if (refused !== undefined) unsupported(refused);
-  const ordered = new Set(FLAGS[type].filter((flag) => flags.has(flag)));
-  const path = on === 'JSON' ? readPath(identifier) : null;
-  return { identifier, path, name, type, flags: ordered, separator, vector };
+  const ordered = new Set(known.filter((flag) => flags.has(flag)));
+  return {
+    ...sourceOf(identifier, on, level),
+    name,
+    type,
+    flags: ordered,
+    separator,
+    weight,
+    vector,
+  };
 }
 
 function readSeparator(words: Words): string {
@@ -128,9 +225,18 @@ function readSeparator(words: Words): string {
   return separator.length === 1 ? separator : badArguments('SEPARATOR', 'expected one character');
 }
 
-/** Some clients always send the default. */
-function readWeight(words: Words, what: string): void {
-  if (words.number(what) !== 1) unsupported(`full-text scoring (a ${what} other than 1)`);
+/** At feature level 3 it must be the default, which some clients always send. */
+function readWeight(
+  words: Words,
+  what: string,
+  level: FeatureLevel,
+  most = Number.MAX_VALUE,
+): number {
+  const weight = words.number(what);
+  if (weight !== 1 && level < FOURTH_LEVEL)
+    unsupported(`full-text scoring (a ${what} other than 1)`);
+  if (weight >= 0 && weight <= most) return weight;
+  return badArguments(what, `expected a number from 0 ${most === 1 ? 'to 1' : 'on'}`);
 }
 
 function readVector(outer: Words): Field['vector'] {
@@ -139,16 +245,17 @@ function readVector(outer: Words): Field['vector'] {
   let element: VectorShape['element'] | undefined;
   let metric: VectorShape['metric'] | undefined;
   let dimensions: number | undefined;
+  const tuning = new Map<string, number>();
   while (words.left > 0) {
     const option = words.choice(algorithm, ['TYPE', 'DIM', 'DISTANCE_METRIC', ...VECTOR_TUNING]);
     if (option === 'TYPE') element = words.choice(option, ELEMENT_TYPES);
     else if (option === 'DIM') dimensions = words.integer(option, 1, MAX_DIMENSIONS);
     else if (option === 'DISTANCE_METRIC') metric = words.choice(option, METRICS);
-    else words.number(option);
+    else tuning.set(option, words.number(option));
   }
   if (element === undefined || metric === undefined || dimensions === undefined)
     return badArguments(algorithm, 'TYPE, DIM and DISTANCE_METRIC are required');
-  return { algorithm, element, dimensions, metric };
+  return { algorithm, element, dimensions, metric, tuning };
 }
 
 export function readPath(text: string): JsonPath {

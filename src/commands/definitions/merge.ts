@@ -1,3 +1,4 @@
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { functionKey } from '../../lua/functions.ts';
 import type { Args } from '../../resp/args.ts';
@@ -22,7 +23,7 @@ import {
   type Library,
 } from '../scripting/libraries.ts';
 import { forgetScripts, LOADED, loadScript } from '../scripting/programs.ts';
-import { putSearchItem, SEARCH_ITEM } from '../search/catalog.ts';
+import { isSearchItem, putSearchItem, SEARCH_ITEM } from '../search/catalog.ts';
 import {
   type Definition,
   FLUSHES,
@@ -82,6 +83,12 @@ export const mergeDefinitions: DataCommand = dataCommand<MergeRequest>({
       : { action, definitions };
   },
   run({ keyspace }, { action, definitions }): Reply {
+    // A member of release 0.3 cannot read an index with the options of a later one.
+    const isTooNew = ({ item, stamp, value }: Definition): boolean =>
+      item.startsWith(SEARCH_ITEM) &&
+      !isDeletion(stamp) &&
+      !isSearchItem(item, value, keyspace.level);
+    if (keyspace.level < FOURTH_LEVEL && definitions.some(isTooNew)) return MALFORMED_DEFINITIONS;
     const group = keyspace.slots?.state.self;
     if (group === undefined) return new ErrorReply('ERR this group is not sharded');
     for (const definition of definitions)

@@ -1,4 +1,3 @@
-import type { Budget } from '../../budget/budget.ts';
 import type { Kind } from '../../keyspace/json/chars.ts';
 import { JsonDocument } from '../../keyspace/json/document.ts';
 import { excerpt, JsonError } from '../../keyspace/json/error.ts';

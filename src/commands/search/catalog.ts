@@ -1,5 +1,6 @@
 /** Changes the definitions of indexes and their aliases. */
 
+import type { FeatureLevel } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { isError } from '../../resp/reply.ts';
 import { catalogItems, ITEMS } from '../../search/catalog.ts';
@@ -59,11 +60,11 @@ export function dropAllIndexes(keyspace: Keyspace): void {
 }
 
 /** Checks what another group has sent. */
-export function isSearchItem(item: string, text: string): boolean {
+export function isSearchItem(item: string, text: string, level?: FeatureLevel): boolean {
   if (!item.startsWith(INDEX)) return item.startsWith(ALIAS);
   try {
     const words: string[] = JSON.parse(text);
-    return areTexts(words) && !isError(replying(() => readSchema(words)));
+    return areTexts(words) && !isError(replying(() => readSchema(words, level)));
   } catch {
     return false;
   }

@@ -1,5 +1,6 @@
-import type { Reply } from '../../resp/reply.ts';
-import { replying } from '../../search/errors.ts';
+import { type FeatureLevel, FOURTH_LEVEL, NEWEST_LEVEL } from '../../base/feature-level.ts';
+import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { refuse, replying } from '../../search/errors.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 
@@ -19,5 +20,64 @@ export function searchCommand<Request>({ read, run, ...facts }: Declaration<Requ
     group: 'search',
     parse: (args) => replying(() => read(readStrings(args, 1))),
     run: (context, request) => replying(() => run(context, request)),
+  });
+}
+
+const THIRD_LEVEL: FeatureLevel = 3;
+
+/** The request of a command of release 0.3, which is read as it was then until feature level 4. */
+export class ByLevel<Request extends IndexRequest> implements IndexRequest {
+  readonly index: string;
+  readonly timeout: number;
+  readonly #newest: Request | ErrorReply;
+  readonly #read: (level: FeatureLevel) => Request;
+
+  constructor(read: (level: FeatureLevel) => Request) {
+    this.#read = read;
+    this.#newest = replying(() => read(NEWEST_LEVEL));
+    const known = isError(this.#newest) ? this.at(THIRD_LEVEL) : this.#newest;
+    this.index = isError(known) ? '' : known.index;
+    this.timeout = isError(known) ? 0 : (known.timeout ?? 0);
+  }
+
+  at(level: FeatureLevel): Request | ErrorReply {
+    return level < FOURTH_LEVEL ? replying(() => this.#read(level)) : this.#newest;
+  }
+
+  /** The error that all levels agree on, or null. */
+  get error(): ErrorReply | null {
+    if (!isError(this.#newest)) return null;
+    const old = this.at(THIRD_LEVEL);
+    return isError(old) && old.text === this.#newest.text ? old : null;
+  }
+}
+
+/** What the requests of commands on an index have in common. */
+export interface IndexRequest {
+  readonly index: string;
+  /** Milliseconds that it may wait for the index to be built; 0: as long as any command waits. */
+  readonly timeout?: number;
+}
+
+interface LevelledDeclaration<Request> extends Omit<Declaration<Request>, 'read'> {
+  read(words: readonly string[], level: FeatureLevel): Request;
+}
+
+export function levelledCommand<Request extends IndexRequest>({
+  read,
+  run,
+  ...facts
+}: LevelledDeclaration<Request>): DataCommand {
+  return searchCommand<ByLevel<Request>>({
+    ...facts,
+    read(words) {
+      const request = new ByLevel((level) => read(words, level));
+      const { error } = request;
+      return error === null ? request : refuse(error.text);
+    },
+    run(context, request) {
+      const present = request.at(context.keyspace.level);
+      return isError(present) ? present : run(context, present);
+    },
   });
 }

@@ -1,5 +1,9 @@
+import { type FeatureLevel, FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { checkPath, pathRulesAt } from '../../keyspace/json/path-rules.ts';
 import { typeName } from '../../keyspace/value.ts';
 import { OK, type Reply, SetReply } from '../../resp/reply.ts';
+import { readAddedFields, withFields } from '../../search/alter.ts';
+import { indexesOf } from '../../search/contents/indexes.ts';
 import { INDEX_EXISTS, refuse, UNKNOWN_INDEX } from '../../search/errors.ts';
 import { readSchema, type Schema } from '../../search/schema.ts';
 import { unknownArgument, Words } from '../../search/words.ts';
@@ -22,7 +26,7 @@ import {
   namesOf,
   resolveIndex,
 } from './catalog.ts';
-import { searchCommand } from './declare.ts';
+import { levelledCommand, searchCommand } from './declare.ts';
 
 function define(
   { keyspace, budget }: RunContext,
@@ -46,7 +50,13 @@ function aliasesOf({ keyspace }: RunContext, index: string): string[] {
   return namesOf(keyspace, ALIAS).filter((alias) => storedText(keyspace, ALIAS + alias) === index);
 }
 
-export const ftCreate: DataCommand = searchCommand<{
+/** An index that an earlier release has accepted stays valid, so this is no part of reading a schema. */
+function withValidPaths(schema: Schema, level: FeatureLevel): Schema {
+  for (const { path } of schema.fields.values()) if (path) checkPath(path, pathRulesAt(level));
+  return schema;
+}
+
+export const ftCreate: DataCommand = levelledCommand<{
   index: string;
   schema: Schema;
   definition: string;
@@ -60,10 +70,10 @@ export const ftCreate: DataCommand = searchCommand<{
   summary: 'Creates an index on hashes or JSON documents.',
   complexity: 'O(1), then O(N log N) in the background for N keys',
   syntax:
-    'index [ON <HASH | JSON>] [PREFIX count prefix [prefix ...]] SCHEMA field [AS name] type [option ...]',
-  read: ([index = '', ...words]) => ({
+    'index [ON <HASH | JSON>] [PREFIX count prefix [prefix ...]] [LANGUAGE language] [STOPWORDS count [word ...]] SCHEMA field [AS name] type [option ...]',
+  read: ([index = '', ...words], level) => ({
     index,
-    schema: readSchema(words),
+    schema: withValidPaths(readSchema(words, level), level),
     definition: JSON.stringify(words),
   }),
   run(context, { index, schema, definition }) {
@@ -71,6 +81,28 @@ export const ftCreate: DataCommand = searchCommand<{
     requireRights(context, { command: 'ft.create', index }, schema);
     if (resolveIndex(context.keyspace, index) !== undefined) refuse(INDEX_EXISTS);
     return define(context, INDEX, index, definition);
+  },
+});
+
+export const ftAlter: DataCommand = searchCommand<{ index: string; fields: readonly string[] }>({
+  name: 'ft.alter',
+  kind: 'write',
+  level: FOURTH_LEVEL,
+  arity: -6,
+  flags: ['write', 'denyoom'],
+  usesIndex: 'definition',
+  since: '8.0.0',
+  summary: 'Adds fields to an index.',
+  complexity: 'O(1), then O(N log N) in the background for N keys',
+  syntax: 'index SCHEMA ADD field [AS name] type [option ...]',
+  read: ([index = '', ...words]) => ({ index, fields: readAddedFields(new Words(words)) }),
+  run(context, { index, fields }) {
+    const { keyspace } = context;
+    const name = permittedName(context, { command: 'ft.alter', index });
+    const { definition } = indexesOf(keyspace).find(name) ?? refuse(UNKNOWN_INDEX);
+    const altered = withFields(definition, fields);
+    withValidPaths(readSchema(['ON', altered.schema.on, 'SCHEMA', ...fields]), keyspace.level);
+    return define(context, INDEX, name, altered.text);
   },
 });
 

@@ -1,69 +1,73 @@
-import { noSuchIndex, refuse, UNKNOWN_INDEX } from '../../search/errors.ts';
-import { countsOf, infoReply } from '../../search/info.ts';
-import { Search } from '../../search/query/search.ts';
-import { SearchRequest } from '../../search/request.ts';
-import { pageOf, searchReply } from '../../search/results.ts';
-import type { Command, DataCommand } from '../command.ts';
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import type { Reply } from '../../resp/reply.ts';
+import { refuse } from '../../search/errors.ts';
+import type { IndexRead } from '../../search/index-read.ts';
+import type { Command, DataCommand, RunContext } from '../command.ts';
 import { currentIndex, requireAllKeys } from './access.ts';
-import { resolveIndex } from './catalog.ts';
-import { searchCommand } from './declare.ts';
+import { levelledCommand, searchCommand } from './declare.ts';
 import {
   ftAliasAdd,
   ftAliasDel,
   ftAliasList,
   ftAliasUpdate,
+  ftAlter,
   ftCreate,
   ftDropIndex,
   ftList,
 } from './definition-commands.ts';
+import { indexRead } from './reads.ts';
 
-const ftSearch: DataCommand = searchCommand({
+/** The facts that commands on the contents of an index share. */
+const ON_CONTENTS = { kind: 'read', flags: ['readonly'], usesIndex: 'contents', run } as const;
+
+/** On all keys. With several groups, the client's node runs the parts instead. */
+function run(context: RunContext, read: IndexRead): Reply {
+  requireAllKeys(context.keyspace, read.command.toUpperCase());
+  return read.reply(currentIndex(context, read) ?? refuse(read.unknownIndex), context);
+}
+
+const ftSearch: DataCommand = levelledCommand({
+  ...ON_CONTENTS,
   name: 'ft.search',
-  kind: 'read',
   arity: -3,
-  flags: ['readonly'],
-  usesIndex: 'contents',
   since: '8.0.0',
   summary: 'Returns the documents of an index that match a query.',
   complexity: 'O(log N + M) for N documents, of which M match the most selective condition',
   syntax:
-    'index query [NOCONTENT] [RETURN count field [field ...]] [SORTBY field [ASC | DESC]] [LIMIT offset count] [PARAMS count name value [name value ...]] [DIALECT dialect]',
-  read: (words) => new SearchRequest(words),
-  run(context, request) {
-    requireAllKeys(context.keyspace, 'FT.SEARCH');
-    const index = currentIndex(context, { command: 'ft.search', index: request.index });
-    const search = new Search(index ?? refuse(noSuchIndex(request.index)), request, context);
-    const results = search.results();
-    return searchReply(request, results.total, pageOf(request, results).map(search.load));
-  },
+    'index query [NOCONTENT] [VERBATIM] [WITHSCORES] [RETURN count field [field ...]] [HIGHLIGHT] [SCORER scorer] [SORTBY field [ASC | DESC]] [LIMIT offset count] [PARAMS count name value [name value ...]] [DIALECT dialect]',
+  read: (words, level) => indexRead('ft.search', words, level),
 });
 
-const ftInfo: DataCommand = searchCommand({
+const ftInfo: DataCommand = levelledCommand({
+  ...ON_CONTENTS,
   name: 'ft.info',
-  kind: 'read',
   arity: 2,
-  flags: ['readonly'],
-  usesIndex: 'contents',
   since: '8.0.0',
-  summary: 'Returns the definition and size of an index.',
-  complexity: 'O(1)',
+  summary: 'Returns the definition and size of an index, and why documents are kept out of it.',
+  complexity: 'O(1), or O(N) for N documents if some are kept out',
   syntax: 'index',
-  read: ([index = '']) => ({ command: 'ft.info', index }),
-  run(context, use) {
-    requireAllKeys(context.keyspace, 'FT.INFO');
-    const index = currentIndex(context, use) ?? refuse(UNKNOWN_INDEX);
-    return infoReply(
-      resolveIndex(context.keyspace, use.index) ?? '',
-      index.schema,
-      countsOf(index, context.budget),
-    );
-  },
+  read: (words, level) => indexRead('ft.info', words, level),
+});
+
+const ftTagVals: DataCommand = searchCommand({
+  ...ON_CONTENTS,
+  name: 'ft.tagvals',
+  level: FOURTH_LEVEL,
+  arity: 3,
+  categories: ['dangerous'],
+  since: '8.0.0',
+  summary: 'Returns the distinct tags of a field.',
+  complexity: 'O(N) for N tags',
+  syntax: 'index field',
+  read: (words) => indexRead('ft.tagvals', words),
 });
 
 export const searchCommands: readonly Command[] = [
   ftCreate,
+  ftAlter,
   ftSearch,
   ftInfo,
+  ftTagVals,
   ftDropIndex,
   ftList,
   ftAliasAdd,

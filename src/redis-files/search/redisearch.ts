@@ -41,6 +41,15 @@ const TAG_OPTIONS: Bits = { CASESENSITIVE: 0x1 };
 const ALGORITHMS: readonly string[] = ['FLAT', 'HNSW', 'TIERED', 'SVS-VAMANA'];
 const ELEMENTS: readonly string[] = ['FLOAT32', 'FLOAT64', 'BFLOAT16', 'FLOAT16', 'INT8', 'UINT8'];
 const METRICS: readonly string[] = ['L2', 'IP', 'COSINE'];
+const LANGUAGES: readonly string[] = [
+  ...'english arabic basque catalan chinese danish dutch finnish french german greek hindi'.split(
+    ' ',
+  ),
+  ...'hungarian italian indonesian irish lithuanian nepali norwegian portuguese romanian'.split(
+    ' ',
+  ),
+  ...'russian spanish swedish tamil turkish armenian serbian yiddish'.split(' '),
+];
 
 export interface SavedIndex {
   readonly name: string;
@@ -95,8 +104,9 @@ function readRule(from: ModuleReader, version: number): string[] {
   for (const option of ['FILTER', 'LANGUAGE_FIELD', 'SCORE_FIELD', 'PAYLOAD_FIELD'])
     if (from.unsigned() !== 0) words.push(option, terminated(from));
   words.push(...unlessOne('SCORE', from.double()));
-  if (from.unsigned() !== 0) words.push('LANGUAGE');
-  if (version >= WITH_INDEX_ALL && from.unsigned() !== 0) words.push('INDEXALL');
+  const language = oneOf(from, LANGUAGES, 'language');
+  if (language !== 'english') words.push('LANGUAGE', language);
+  if (version >= WITH_INDEX_ALL && from.unsigned() !== 0) words.push('INDEXALL', 'ENABLE');
   return words;
 }
 
@@ -157,9 +167,13 @@ function terminated(from: ModuleReader): string {
   return from.text().slice(0, -1);
 }
 
-function oneOf(from: ModuleReader, names: readonly string[]): string {
+function oneOf(
+  from: ModuleReader,
+  names: readonly string[],
+  what = 'kind of vector field',
+): string {
   const name = names[from.unsigned()];
-  demand(name !== undefined, 'an unknown kind of vector field');
+  demand(name !== undefined, `an unknown ${what}`);
   return name;
 }
 

@@ -30,6 +30,8 @@ const ELEMENT_BYTES = 12;
  */
 const LONG_CHARS: number = 64 * 1024;
 const REPLACED_CHAR_BYTES = 24;
+/** As if every word of a short text were new. */
+const SHORT_TEXT_CHAR_BYTES = 16;
 /** Bytes in the tables of an index: per value, and per term besides its text, which others may share. */
 const POSTING_WEIGHT = 25;
 const TERM_WEIGHT = 40;
@@ -39,6 +41,16 @@ export interface Allowance {
   readonly budget: Budget;
   /** Gets the charges that entries below feature level 4 do not pay. */
   readonly memory: Meter;
+  /** Set by {@link extractAll} when it returns null. */
+  failure?: Failure;
+}
+
+/** Why a document is not indexed. */
+export interface Failure {
+  /** The place of the field in the schema. */
+  readonly place: number;
+  /** False: its value does not fit the field. */
+  readonly isTooLarge: boolean;
 }
 
 export function documentAllowance(limit: number): Allowance {
@@ -59,6 +71,8 @@ export interface FieldValues {
   readonly isUnchanged?: boolean;
   readonly isMissing?: boolean;
   readonly terms?: readonly string[];
+  /** Of a TEXT field, from feature level 4 on. */
+  readonly texts?: readonly string[];
   readonly sortText?: string | undefined;
   readonly numbers?: readonly number[];
   readonly vectors?: readonly (readonly number[])[];
@@ -90,11 +104,11 @@ export function isComplete(document: Document): boolean {
 /** The value of a hash's field, or the JSON texts that a path finds. */
 export function textsAt(
   document: Document,
-  { identifier, path }: Source,
+  { identifier, path, rules = 'rfc-9535' }: Source,
   { budget, memory }: Allowance,
 ): string[] {
   if (document instanceof JsonDocument)
-    return path === null ? [] : document.select(path, budget, memory);
+    return path === null ? [] : document.select(path, budget, memory, rules);
   const text = document.get(identifier);
   return text === undefined ? [] : [text];
 }
@@ -107,15 +121,19 @@ export function extractAll(
   read: typeof extract = extract,
 ): FieldValues[] | null {
   const all: FieldValues[] = [];
+  const failed = (isTooLarge: boolean): null => {
+    allowance.failure = { place: all.length, isTooLarge };
+    return null;
+  };
   try {
     for (const field of schema.fields.values()) {
       const isUnused = field.flags.has('NOINDEX') && !field.flags.has('SORTABLE');
       const values = isUnused ? {} : read(schema, field, document, allowance);
-      if (values === null) return null;
+      if (values === null) return failed(false);
       all.push(values);
     }
   } catch (error) {
-    if (error instanceof Overspent || error instanceof JsonError) return null;
+    if (error instanceof Overspent || error instanceof JsonError) return failed(true);
     throw error;
   }
   return all;
@@ -145,6 +163,7 @@ export function extract(
   }
   const texts = path === null ? found : jsonScalars(found, field, memory);
   if (texts === null) return null;
+  if (type === 'TEXT' && schema.hasFullText) return fullText(schema, field, texts, memory);
   if (type === 'TAG' || type === 'TEXT') return termsOf(schema, field, texts, memory);
   memory.spendBytes(texts.length * NUMBER_BYTES);
   const numbers = everyOf(texts, type === 'GEO' ? geohashIn : parseDouble);
@@ -178,13 +197,48 @@ function termsOf(
     else forEachTag(text, separator, addTag);
   }
   if (!flags.has('INDEXEMPTY')) terms.delete('');
-  let [sortText] = texts;
-  if (sortText !== undefined && flags.has('SORTABLE')) {
-    if (!flags.has('UNF') && !flags.has('CASESENSITIVE'))
-      sortText = folded(charged(sortText, memory));
-    weight += TERM_WEIGHT + sortText.length;
+  const { sortText, weight: sortWeight } = sortTextOf(field, texts, memory);
+  return { terms: [...terms], sortText, weight: weight + sortWeight };
+}
+
+/** The text index finds the words. A long text pays for them first, as it may have too many. */
+function fullText(
+  schema: Schema,
+  field: Field,
+  texts: readonly string[],
+  memory: Meter,
+): FieldValues {
+  const chars = charsOf(texts);
+  if (chars > LONG_CHARS) termsOf(schema, field, texts, memory);
+  else memory.spendBytes(chars * SHORT_TEXT_CHAR_BYTES);
+  const { sortText, weight } = sortTextOf(field, texts, memory);
+  return { texts, sortText, weight };
+}
+
+function sortTextOf(
+  { flags }: Field,
+  [first]: readonly string[],
+  memory: Meter,
+): { sortText: string | undefined; weight: number } {
+  if (first === undefined || !flags.has('SORTABLE')) return { sortText: first, weight: 0 };
+  const isAsWritten = flags.has('UNF') || flags.has('CASESENSITIVE');
+  const sortText = isAsWritten ? first : folded(charged(first, memory));
+  return { sortText, weight: TERM_WEIGHT + sortText.length };
+}
+
+/** The first value at a source, as a hash would hold it. Undefined: none, or it costs too much to find. */
+export function scalarAt(
+  document: Document,
+  source: Source,
+  allowance: Allowance,
+): string | undefined {
+  try {
+    const [text] = textsAt(document, source, allowance);
+    return text?.[0] === '"' && source.path !== null ? unquote(text) : text;
+  } catch (error) {
+    if (error instanceof Overspent || error instanceof JsonError) return undefined;
+    throw error;
   }
-  return { terms: [...terms], sortText, weight };
 }
 
 /** Pays for unescaping and folding a text, and returns it. */

@@ -69,12 +69,13 @@ export class FieldIndex {
   /** With INDEXMISSING: a 0 for each document without the field. */
   readonly missing: Postings | null = null;
 
-  constructor(meter: Meter, { type, flags, vector }: Field) {
+  /** `hasFullText`: the words of a text are in the text index, and not here. */
+  constructor(meter: Meter, { type, flags, vector }: Field, hasFullText = false) {
     this.postings = new Postings(meter);
     if (vector !== null) this.vectors = new VectorRows(meter, vector);
     if (flags.has('INDEXMISSING')) this.missing = new Postings(meter);
     if (type !== 'TAG' && type !== 'TEXT') return;
-    this.terms = new Terms(meter, this.postings);
+    if (type === 'TAG' || !hasFullText) this.terms = new Terms(meter, this.postings);
     if (flags.has('SORTABLE')) this.sortTexts = new Terms(meter, new Postings(meter));
   }
 

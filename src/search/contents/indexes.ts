@@ -2,6 +2,8 @@ import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
 import { storedText } from '../../keyspace/string/stored-text.ts';
 import { catalogVersion, namesOf, resolveIndex } from '../catalog.ts';
 import { INDEX } from '../item-names.ts';
+import { type Build, renewedBuilds } from './builds.ts';
+import { PrefixTable } from './prefix-table.ts';
 import { SearchIndex } from './search-index.ts';
 
 /** The contents of all indexes of a keyspace. They follow the catalog whenever they are asked for. */
@@ -10,6 +12,7 @@ class Indexes {
   readonly #byName: Map<string, SearchIndex> = new Map();
   /** The catalog as {@link all} last saw it. Null: it must look again. */
   #seen: { readonly programs: Database; readonly version: number } | null = null;
+  #builds: readonly Build[] = [];
 
   constructor(keyspace: Keyspace) {
     this.#keyspace = keyspace;
@@ -40,10 +43,17 @@ class Indexes {
     return [...this.#byName.values()];
   }
 
+  /** Only after {@link all}. */
+  builds(): readonly Build[] {
+    this.#builds = renewedBuilds(this.#keyspace, this.#builds, [...this.#byName.values()]);
+    return this.#builds;
+  }
+
   /** Frees all memory, also that of a dataset that has been replaced. */
   clear(): void {
     for (const { db } of this.#byName.values()) db.onChange = null;
     this.#byName.clear();
+    this.#builds = [];
     this.#seen = null;
   }
 
@@ -62,8 +72,10 @@ class Indexes {
 
   #listen(db: Database): void {
     const indexes = [...this.#byName.values()].filter((index) => index.db === db);
+    let table: PrefixTable | undefined;
     const noteChange = (key: string): void => {
-      for (const index of indexes) index.noteChange(key);
+      table ??= new PrefixTable(indexes);
+      for (const index of table.indexesOf(key)) index.noteChange(key);
     };
     db.onChange = indexes.length === 0 ? null : noteChange;
   }

@@ -1,4 +1,5 @@
 import { JsonDocument } from '../../keyspace/json/document.ts';
+import { UNMETERED } from '../../keyspace/json/meter.ts';
 import { isStatic, type JsonPath } from '../../keyspace/json/path.ts';
 import type { Field, Schema } from '../schema.ts';
 import type { Meter } from '../tables/column.ts';
@@ -91,7 +92,9 @@ function textAround(document: Document, field: Field, allowance: Allowance): str
   if (!(document instanceof JsonDocument) || field.path === null)
     return textsAt(document, field, allowance)[0] ?? '';
   const stem = stemOf(field.path);
-  return stem.steps.length === 0 ? '' : (document.select(stem, allowance.budget)[0] ?? '');
+  return stem.steps.length === 0
+    ? ''
+    : (document.select(stem, allowance.budget, UNMETERED, field.rules)[0] ?? '');
 }
 
 /** The path up to its first step that can match several values. A filter with `$` may look anywhere. */

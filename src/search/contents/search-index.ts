@@ -3,20 +3,26 @@ import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { MIN_ENTRY_BYTES } from '../../budget/budget.ts';
 import { HashValue } from '../../keyspace/hash/value.ts';
 import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
+import { parseDouble } from '../../resp/numbers.ts';
 import { hasSameManualRules, type Placement } from '../../slots/placement.ts';
-import { type Field, readSchema, type Schema } from '../schema.ts';
+import { type Field, readSchema, type Schema, type Source } from '../schema.ts';
 import { Column, type Meter, NONE } from '../tables/column.ts';
 import { Dictionary } from '../tables/dictionary.ts';
 import { retain } from '../tables/id-sets.ts';
 import { Postings } from '../tables/postings.ts';
+import { languageNamed } from '../text/stemmers.ts';
+import { isFullText, TextIndex } from '../text/text-index.ts';
 import {
   type Document,
   documentAllowance,
   documentOf,
+  type Failure,
   type FieldValues,
   isComplete,
+  scalarAt,
 } from './extract.ts';
 import { FieldIndex } from './fields.ts';
+import { KeyScan } from './key-scan.ts';
 import { LargeFields } from './large-fields.ts';
 import { documentLimit, UNLIMITED } from './limits.ts';
 
@@ -47,7 +53,14 @@ export class SearchIndex implements Meter {
   readonly db: Database;
   /** The id of a key is that of its document. */
   readonly keys: Dictionary = new Dictionary(this);
+  /** By document: the entry that has last written it. */
+  readonly versions: Column = new Column(this, Float64Array);
+  readonly #ownScores: Column = new Column(this, Float64Array);
+  /** By document: 0, or twice the place of the field that keeps it out, plus 2, or 3 if it is too large. */
+  readonly #failures: Column = new Column(this);
   readonly #keyspace: Keyspace;
+  readonly #hasWords: boolean;
+  #text: TextIndex | null = null;
   readonly #fields: Map<Field, FieldIndex> = new Map();
   readonly #largeFields: LargeFields = new LargeFields(this);
   /** A document's slot plus 1, and perhaps {@link FAILED}. 0: the id is free. */
@@ -67,8 +80,8 @@ export class SearchIndex implements Meter {
   /** Keys to look at again, each with the entry that changed it. */
   readonly #changed: Map<string, number> = new Map();
   readonly #queue: string[] = [];
-  /** The build goes down the key table, where a deletion moves only the last key. So it misses none. */
-  #unvisited: number;
+  /** Where the build is. Other indexes may share it. */
+  scan: KeyScan;
   /** A flush replaces them. */
   readonly #pages: object;
   #placement: Placement | undefined;
@@ -76,19 +89,19 @@ export class SearchIndex implements Meter {
   #hasOverflowed = false;
   /** No document was indexed after this entry. */
   changedAt: number;
-  /** Up to this entry, documents may have had values that the index has never seen. */
-  unseenUpTo: number;
+  #unseenUpTo: number;
 
   constructor(keyspace: Keyspace, definition: string) {
     this.#keyspace = keyspace;
     this.definition = definition;
-    this.schema = readSchema(JSON.parse(definition));
+    this.schema = readSchema(JSON.parse(definition), keyspace.level);
+    this.#hasWords = this.schema.hasFullText && [...this.schema.fields.values()].some(isFullText);
     this.db = keyspace.database(0);
     this.#pages = this.db.pages;
     this.#placement = keyspace.slots?.state.placement;
-    this.#unvisited = this.db.size;
+    this.scan = new KeyScan(this.db);
     this.changedAt = keyspace.index;
-    this.unseenUpTo = keyspace.index;
+    this.#unseenUpTo = keyspace.index;
     for (const field of this.schema.fields.values())
       this.weight += field.vector === null ? FIELD_WEIGHT : VECTOR_FIELD_WEIGHT;
   }
@@ -97,6 +110,11 @@ export class SearchIndex implements Meter {
   get isObsolete(): boolean {
     if (this.#hasOverflowed || this.#keyspace.database(0).pages !== this.#pages) return true;
     if (this.keys.size < FEW_DOCUMENTS && this.keys.lastId > MANY_DOCUMENTS) return true;
+    if (
+      this.schema.hasFullText !== this.#keyspace.level >= FOURTH_LEVEL &&
+      dependsOnLevel(this.schema)
+    )
+      return true;
     // An automatic rule writes the keys anew whose slots it changes.
     const placement = this.#keyspace.slots?.state.placement;
     if (!hasSameManualRules(this.#placement, placement)) return true;
@@ -110,42 +128,77 @@ export class SearchIndex implements Meter {
   }
 
   get isBuilding(): boolean {
-    return this.#unvisited > 0;
+    return this.scan.left > 0;
+  }
+
+  /** Up to this entry, documents may have had values that the index has never seen. */
+  get unseenUpTo(): number {
+    return Math.max(this.#unseenUpTo, this.scan.lastStepAt);
+  }
+
+  /** Null: it has no TEXT field, or the feature level is 3. */
+  get text(): TextIndex | null {
+    if (this.#hasWords) this.#text ??= new TextIndex(this, this.schema, this.db.hash.of('words'));
+    return this.#text;
+  }
+
+  /** What the document's score is multiplied by. */
+  ownScore(document: number): number {
+    const { score, scoreField } = this.schema;
+    return scoreField === null ? Math.fround(score) : this.#ownScores.get(document);
+  }
+
+  /** The documents of this group's slots that are kept out. */
+  failures(): (Failure & { readonly document: number })[] {
+    const { slots } = this.#keyspace;
+    const isFailed = (document: number): boolean =>
+      this.#failures.get(document) !== 0 &&
+      slots?.serves((this.#states.get(document) % FAILED) - 1) !== false;
+    return Array.from(retain(this.allDocuments(), isFailed), (document) => {
+      const code = this.#failures.get(document);
+      return { document, place: (code >> 1) - 1, isTooLarge: code % 2 === 1 };
+    });
   }
 
   /** Even empty tables take memory, so they are made by the first step or search, which have limits. */
   field(field: Field): FieldIndex {
     let index = this.#fields.get(field);
     if (index === undefined) {
-      index = new FieldIndex(this, field);
+      index = new FieldIndex(this, field, this.schema.hasFullText);
       this.#fields.set(field, index);
     }
     return index;
   }
 
-  /** Called in the middle of a write. */
+  /** Called in the middle of a write, for a key with one of its prefixes. */
   noteChange(key: string): void {
-    if (this.#hasOverflowed || !this.#covers(key)) return;
+    if (this.#hasOverflowed) return;
     const { index } = this.#keyspace;
     const earlier = this.#changed.get(key);
     if (earlier === undefined) {
       this.#changed.set(key, index);
       this.#hasOverflowed = this.#queue.push(key) > MAX_CHANGED_KEYS;
-    } else if (earlier !== index) this.unseenUpTo = index;
+    } else if (earlier !== index) this.#unseenUpTo = index;
   }
 
   /** The number of steps until it is up to date for a search at `time`. */
   backlogAt(time: number): number {
     const due = [this.#deadlines.span({ min: 0, max: time })];
-    return this.#unvisited + this.#queue.length + this.#deadlines.count(due);
+    return this.scan.left + this.#queue.length + this.#deadlines.count(due);
   }
 
-  /** Looks at one key. False: nothing is left to do. */
+  /** Looks at one key that has changed or expired. False: there is none. */
   step(limit: number = documentLimit(this.#keyspace)): boolean {
     this.#adopt(limit);
     const key = this.#nextKey();
-    if (key !== undefined && this.#covers(key)) this.#update(key);
+    if (key !== undefined) this.#update(key);
     return key !== undefined;
+  }
+
+  /** The scan has come to a key with one of its prefixes. */
+  visit(key: string): void {
+    this.#adopt(documentLimit(this.#keyspace));
+    this.#update(key);
   }
 
   /**
@@ -166,8 +219,17 @@ export class SearchIndex implements Meter {
   }
 
   #stepsUpTo(maxWeight: number): boolean {
-    while (this.weight <= maxWeight) if (!this.step(this.#limit)) return true;
+    while (this.weight <= maxWeight) if (!this.step(this.#limit) && !this.#stepAlone()) return true;
     return false;
+  }
+
+  /** Takes a step of the build without the other indexes. False: the build is complete. */
+  #stepAlone(): boolean {
+    if (!this.isBuilding) return false;
+    if (this.scan.isShared) this.scan = this.scan.copy();
+    const key = this.scan.next(this.#keyspace.index);
+    if (key !== undefined && this.#covers(key)) this.#update(key);
+    return key !== undefined;
   }
 
   /** A new leader may grant another limit, under which other documents fail. */
@@ -230,16 +292,14 @@ export class SearchIndex implements Meter {
   }
 
   #nextKey(): string | undefined {
-    if (this.isBuilding) this.unseenUpTo = this.#keyspace.index;
+    if (this.isBuilding) this.#unseenUpTo = this.#keyspace.index;
     const changed = this.#queue.pop();
     if (changed !== undefined) {
       this.#changed.delete(changed);
-      if (this.db.nextDeadline() <= this.db.goneBy) this.unseenUpTo = this.#keyspace.index;
+      if (this.db.nextDeadline() <= this.db.goneBy) this.#unseenUpTo = this.#keyspace.index;
       return changed;
     }
-    if (this.#nextDue !== NONE) return this.keys.text(this.#nextDue);
-    this.#unvisited = Math.min(this.#unvisited, this.db.size);
-    return this.#unvisited > 0 ? this.db.keyAt(--this.#unvisited) : undefined;
+    return this.#nextDue === NONE ? undefined : this.keys.text(this.#nextDue);
   }
 
   #update(key: string): void {
@@ -252,10 +312,15 @@ export class SearchIndex implements Meter {
     const isReadable = document !== undefined && (!db.isForeign(key) || isComplete(document));
     if (this.#costly.size > 0) this.#costly.delete(key);
     if (!isReadable) this.#largeFields.forget(id);
+    this.#failures.set(id, 0);
     const values = isReadable ? this.#read(key, id, document) : null;
     let weight = document === undefined ? 0 : DOCUMENT_WEIGHT + key.length;
     for (const field of values ?? []) weight += field.weight ?? 0;
-    this.#setWeight(id, weight);
+    this.#setWeight(
+      id,
+      weight + this.#setWords(id, values === null ? undefined : document, values),
+    );
+    this.versions.set(id, document === undefined ? 0 : db.version(key));
     let i = 0;
     for (const field of this.schema.fields.values())
       this.field(field).set(id, values?.[i++] ?? {}, this.changedAt);
@@ -266,16 +331,35 @@ export class SearchIndex implements Meter {
     } else this.#setState(id, db.slotOf(key) + 1 + (values === null ? FAILED : 0));
   }
 
+  /** Also sets the document's own score. Returns the weight of the words. */
+  #setWords(id: number, document: Document | undefined, values: FieldValues[] | null): number {
+    const { language, languageField, score, scoreField } = this.schema;
+    const valueAt = (source: Source | null): string =>
+      (source && document && scalarAt(document, source, documentAllowance(MIN_ENTRY_BYTES))) ?? '';
+    if (scoreField !== null) {
+      const own = Math.fround(parseDouble(valueAt(scoreField)) ?? score);
+      this.#ownScores.set(id, Number.isFinite(own) ? own : Math.fround(score));
+    }
+    const own = languageField === null ? undefined : languageNamed(valueAt(languageField));
+    return this.text?.set(id, values ?? [], own ?? language, this.changedAt) ?? 0;
+  }
+
   #read(key: string, id: number, document: Document): FieldValues[] | null {
-    const allowance = documentAllowance(documentLimit(this.#keyspace));
-    const values = this.#largeFields.extract(this.schema, id, document, allowance);
-    if (allowance.budget.commandBytes <= MIN_ENTRY_BYTES) return values;
-    this.#costly.set(key, this.#limit);
-    if (values !== null || this.#limit !== UNLIMITED) return values;
-    const all = this.#largeFields.extract(this.schema, id, document, documentAllowance(UNLIMITED));
-    // It would remember charges that are too low for a later reading under a limit.
-    this.#largeFields.forget(id);
-    return all;
+    let allowance = documentAllowance(documentLimit(this.#keyspace));
+    let values = this.#largeFields.extract(this.schema, id, document, allowance);
+    if (allowance.budget.commandBytes > MIN_ENTRY_BYTES) {
+      this.#costly.set(key, this.#limit);
+      if (values === null && this.#limit === UNLIMITED) {
+        allowance = documentAllowance(UNLIMITED);
+        values = this.#largeFields.extract(this.schema, id, document, allowance);
+        // It would remember charges that are too low for a later reading under a limit.
+        this.#largeFields.forget(id);
+      }
+    }
+    const { failure } = allowance;
+    if (failure !== undefined)
+      this.#failures.set(id, 2 * failure.place + (failure.isTooLarge ? 3 : 2));
+    return values;
   }
 
   #setWeight(document: number, weight: number): void {
@@ -303,4 +387,11 @@ function deadlineOf(db: Database, key: string, document: Document): number[] {
       });
   }
   return next === Number.POSITIVE_INFINITY ? [] : [next];
+}
+
+/** Feature level 4 indexes texts anew, and changes what filters, slices and `..` find in JSON. */
+function dependsOnLevel({ fields }: Schema): boolean {
+  return [...fields.values()].some(
+    ({ type, path }) => type === 'TEXT' || (path !== null && /[?:]|\.\./.test(path.text)),
+  );
 }

@@ -2,48 +2,104 @@
 
 import { readCircle, readPosition } from '../../geo/geo-args.ts';
 import { Args } from '../../resp/args.ts';
-import { parseDouble } from '../../resp/numbers.ts';
 import { isError } from '../../resp/reply.ts';
-import { excerpt, refuse, unsupported } from '../errors.ts';
-import { type Field, type FieldType, type Schema, tagOf } from '../schema.ts';
+import { refuse } from '../errors.ts';
+import { type Field, tagOf } from '../schema.ts';
 import { unescaped } from '../terms.ts';
-import type { Scanner } from './scanner.ts';
-import type { Filter, TermPattern } from './syntax.ts';
+import { type Token, withoutEscapes } from './lexer.ts';
+import { numberIn, type QuerySource } from './source.ts';
+import { exactly, type Filter, isExact, type TermPattern } from './syntax.ts';
 
-export function queriedField(schema: Schema, name: string, type?: FieldType): Field {
-  const field = schema.fields.get(name) ?? refuse(`Unknown field \`${excerpt(name)}\``);
-  if (field.flags.has('NOINDEX'))
-    refuse(`Field \`${excerpt(name)}\` has NOINDEX, so it cannot be queried`);
-  if (type !== undefined && field.type !== type)
-    refuse(`Expected a ${type} field, but \`${excerpt(name)}\` is ${field.type}`);
-  return field;
+export function requireEmptyValues(fields: readonly Field[]): void {
+  if (!fields.some(({ flags }) => flags.has('INDEXEMPTY')))
+    refuse('Use `INDEXEMPTY` in field creation in order to index and query for empty strings');
 }
 
-export function requireFlag({ flags, name }: Field, flag: 'INDEXEMPTY' | 'INDEXMISSING'): void {
-  if (!flags.has(flag))
-    refuse(`This query needs field \`${excerpt(name)}\` to be defined with ${flag}`);
+/** Of a token of the kind `pattern` or `wildcards`, in the case in which it is written. */
+export function patternOf(source: QuerySource, token: Token): TermPattern {
+  const { stem, text, start, end } = token;
+  if (stem !== undefined) {
+    const stars = { anyStart: start < stem.start, anyEnd: end > stem.end };
+    return { text: withoutEscapes(source.valueOf(stem)), ...stars };
+  }
+  const named: Token =
+    text[0] === '$' ? { ...token, kind: 'parameter', text: text.slice(1) } : token;
+  return { ...exactly(source.valueOf(named)), hasWildcards: true };
 }
 
-/** After `{`. */
-export function readTags(scanner: Scanner, field: Field): Filter {
+/**
+ * The next token is `{`. Redis takes punctuation without an escape for a space, or for an error. Such a tag
+ * also matches as it is written here, as does the value of a parameter with a backslash.
+ */
+export function readTags(source: QuerySource): TermPattern[] {
+  const { lexer } = source;
   const patterns: TermPattern[] = [];
   do {
-    if (scanner.sees(/w'/y)) unsupported("a wildcard pattern (w'...')");
-    const anyStart = scanner.take('*');
-    const text =
-      scanner.parameter() ??
-      unescaped(scanner.quoted() ?? (scanner.until('{}|*') || scanner.fail()));
-    if (text === '') requireFlag(field, 'INDEXEMPTY');
-    patterns.push({ text: tagOf(field, text), anyStart, anyEnd: scanner.take('*') });
-  } while (scanner.take('|'));
-  scanner.expect('}');
-  return { kind: 'terms', field, patterns };
+    const from = lexer.take().end;
+    const first = lexer.next;
+    const written = lexer.matchAt(from, /\s*(w?["']|\*?\$)/y) ? null : literalTag(source, from);
+    const regular = regularTag(source, written?.end ?? Number.POSITIVE_INFINITY);
+    if (regular !== null) patterns.push(regular);
+    const other = written?.tag ?? otherReading(source, from, first, regular);
+    if (other !== null && other.text !== regular?.text) patterns.push(other);
+    if (written !== null) lexer.seek(written.end);
+    source.budget.put(1);
+  } while (lexer.next.kind === '|');
+  lexer.expect('}');
+  return patterns;
 }
 
-export function numberIn(text: string): number {
-  return (
-    parseDouble(text) ?? refuse(`Syntax error: expected a number, but found \`${excerpt(text)}\``)
-  );
+/** All up to the next `|` or `}`. */
+function literalTag({ lexer }: QuerySource, from: number): { tag: TermPattern; end: number } {
+  const before = lexer.matchAt(from, /\s*\*/y) ?? '';
+  const { text, end } = lexer.textFrom(from + before.length, '{}|*');
+  const after = lexer.matchAt(end, /\s*\*/y) ?? '';
+  if (text === '') lexer.fail();
+  const tag = { text: unescaped(text), anyStart: before !== '', anyEnd: after !== '' };
+  return { tag, end: end + after.length };
+}
+
+/** A pattern, or words that a space joins, before the offset `limit`. Null: anything else stands there. */
+function regularTag(source: QuerySource, limit: number): TermPattern | null {
+  const { lexer } = source;
+  const words: string[] = [];
+  let tag: TermPattern | null = null;
+  if (lexer.next.kind === 'pattern' || lexer.next.kind === 'wildcards')
+    tag = lexer.next.end > limit ? null : patternOf(source, lexer.take());
+  else
+    while ((source.seesValue || lexer.next.kind === 'quoted') && lexer.next.end <= limit) {
+      // In the middle of a tag, `$` may be a letter.
+      if (lexer.next.kind === 'parameter' && !source.options.parameters.has(lexer.next.text))
+        if (Number.isFinite(limit)) return null;
+      words.push(withoutEscapes(source.value()));
+    }
+  if (words.length > 0) tag = exactly(words.join(' '));
+  return lexer.next.kind === '|' || lexer.next.kind === '}' ? tag : null;
+}
+
+/** For a tag that begins with a quote or a parameter. */
+function otherReading(
+  source: QuerySource,
+  from: number,
+  first: Token,
+  regular: TermPattern | null,
+): TermPattern | null {
+  const { lexer } = source;
+  const quoted = lexer.quotedAt(from + (lexer.matchAt(from, /\s*/y) ?? '').length);
+  if (quoted !== null && source.options.dialect === 1) {
+    const star = lexer.matchAt(quoted.end, /\*/y) ?? '';
+    lexer.seek(quoted.end + star.length);
+    return { ...exactly(unescaped(quoted.text)), anyEnd: star !== '' };
+  }
+  if (regular === null) return lexer.fail();
+  const text = first.kind === 'parameter' ? source.valueOf(first) : regular.text;
+  return withoutEscapes(text) === regular.text ? { ...regular, text } : null;
+}
+
+export function tagFilter(field: Field, written: readonly TermPattern[]): Filter {
+  if (written.some((tag) => tag.text === '' && isExact(tag))) requireEmptyValues([field]);
+  const patterns = written.map((tag) => ({ ...tag, text: tagOf(field, tag.text) }));
+  return { kind: 'terms', field, patterns };
 }
 
 /** A bound that begins with `(` is excluded. */
@@ -65,27 +121,20 @@ export function circleFilter(field: Field, words: readonly string[]): Filter {
   return { kind: 'circle', field, shape: { center, extent } };
 }
 
-function readNumber(scanner: Scanner): string {
-  const sign = scanner.match(/[+-](?=\$)/y);
-  return sign === '-' ? String(-numberIn(scanner.value())) : scanner.value();
-}
-
-/** After `[`. */
-export function readBrackets(scanner: Scanner, schema: Schema, name: string): Filter {
+/** After `[`: the one or two bounds of a range, or the four words of a circle. */
+export function readBrackets(source: QuerySource): string[] {
+  const { lexer } = source;
   const words: string[] = [];
-  do {
-    words.push((scanner.take('(') ? '(' : '') + readNumber(scanner));
-    scanner.take(',');
-  } while (!scanner.take(']'));
-  if (words.length === 4) return circleFilter(queriedField(schema, name, 'GEO'), words);
-  return words.length > 2
-    ? scanner.fail()
-    : rangeFilter(queriedField(schema, name, 'NUMERIC'), words);
+  do words.push((lexer.skip('(') ? '(' : '') + source.number());
+  while (words.length < 4 && lexer.next.kind !== ']');
+  if (words.length === 3) lexer.fail();
+  lexer.expect(']');
+  return words;
 }
 
 /** After an operator such as `>=`. */
-export function readComparison(scanner: Scanner, field: Field, operator: string): Filter {
-  const bound = (operator.endsWith('=') ? '' : '(') + readNumber(scanner);
+export function readComparison(source: QuerySource, field: Field, operator: string): Filter {
+  const bound = (operator.endsWith('=') ? '' : '(') + source.number();
   const part = rangeFilter(field, [
     operator[0] === '<' ? '-inf' : bound,
     operator[0] === '>' ? 'inf' : bound,

@@ -8,7 +8,10 @@ import { NONE } from '../tables/column.ts';
 import { concatenated, distinct, membership, retain, within, without } from '../tables/id-sets.ts';
 import type { Postings, Range } from '../tables/postings.ts';
 import type { Span } from '../tables/sorted-ids.ts';
-import type { Filter, Origin, TermPattern } from './syntax.ts';
+import { fittingTerms } from './patterns.ts';
+import type { Filter, Intersection, Origin, TermPattern, TextFilter } from './syntax.ts';
+import { documentsWith, prefersRecords, TextTerms, wordsOf } from './text-terms.ts';
+import { WordHits } from './word-hits.ts';
 
 /** A term's postings take two binary searches to find. Testing so many documents takes as long. */
 const TESTS_PER_TERM = 32;
@@ -30,6 +33,9 @@ interface Plan {
 export class Matcher {
   readonly #index: SearchIndex;
   readonly #budget: Budget;
+  readonly #texts: Map<TextFilter, TextTerms> = new Map();
+  /** Of the filters that {@link narrow} was called with. */
+  readonly #plans: Map<Filter, Plan> = new Map();
 
   constructor(index: SearchIndex, budget: Budget) {
     this.#index = index;
@@ -38,6 +44,29 @@ export class Matcher {
 
   matches(filter: Filter): Int32Array {
     return this.#index.keepVisible(this.#plan(filter).list());
+  }
+
+  /** The matches among these documents, in the same order. It may overwrite them. */
+  narrow(filter: Filter, documents: Int32Array): Int32Array {
+    const plan = this.#plans.get(filter) ?? this.#plan(filter);
+    this.#plans.set(filter, plan);
+    return plan.narrow(documents);
+  }
+
+  /** The index must have a TEXT field. */
+  termsOf(filter: TextFilter): TextTerms {
+    const text = this.#index.text ?? fail('the index has words');
+    const terms = this.#texts.get(filter) ?? new TextTerms(text, filter, this.#budget);
+    this.#texts.set(filter, terms);
+    return terms;
+  }
+
+  /** Valid until the words of another document are read. Null: the index has no TEXT field. */
+  hitsIn(document: number): WordHits | null {
+    const { text } = this.#index;
+    return (
+      text && new WordHits(this, this.#budget, document, wordsOf(text, document, this.#budget))
+    );
   }
 
   /** For each document, the distance of its nearest vector; NaN if it has none. */
@@ -64,8 +93,14 @@ export class Matcher {
       case 'all':
         return this.#scan((documents) => documents);
       case 'and':
-        return intersection(filter.parts.map((part) => this.#plan(part)));
+        return this.#intersection(filter);
+      case 'optional':
+        return this.#scan((documents) => documents);
+      case 'text':
+        return this.#text([filter]);
       case 'or':
+        if (filter.parts.length > 0 && filter.parts.every((part) => part.kind === 'text'))
+          return this.#text(filter.parts);
         return this.#union(filter.parts.map((part) => this.#plan(part)));
       case 'not': {
         const part = this.#plan(filter.part);
@@ -159,6 +194,39 @@ export class Matcher {
     };
   }
 
+  #intersection(filter: Intersection): Plan {
+    const all = intersection(filter.parts.map((part) => this.#plan(part)));
+    if (filter.slop === undefined) return all;
+    const keepNear = (documents: Int32Array): Int32Array =>
+      retain(documents, (document) => this.hitsIn(document)?.keepsSlop(filter) ?? true);
+    return {
+      cost: all.cost,
+      list: () => keepNear(all.list()),
+      narrow: (documents) => keepNear(all.narrow(documents)),
+    };
+  }
+
+  /** For the documents that match any of these. */
+  #text(filters: readonly TextFilter[]): Plan {
+    const { text, keys } = this.#index;
+    const parts = text === null ? [] : filters.map((filter) => this.termsOf(filter));
+    const used = parts.filter(({ count }) => count > 0);
+    const cost = used.reduce((sum, { count }) => sum + count, 0);
+    const list = (): Int32Array => {
+      this.#budget.spendBytes(Math.min(cost, keys.size) * Int32Array.BYTES_PER_ELEMENT);
+      return documentsWith(used, Math.min(cost, keys.size), keys.lastId);
+    };
+    const narrow: Plan['narrow'] = (documents) => {
+      if (text === null || !prefersRecords(text, documents.length * used.length, keys.size, cost))
+        return within(documents, list(), keys.lastId);
+      return retain(documents, (document) => {
+        const words = wordsOf(text, document, this.#budget);
+        return used.some((terms) => terms.firstIn(words) !== null);
+      });
+    };
+    return { cost, list, narrow };
+  }
+
   #keys(keys: readonly string[]): Plan {
     this.#budget.put(keys.length);
     const found = new Set(keys.map((key) => this.#index.keys.find(key)));
@@ -202,7 +270,7 @@ export class Matcher {
   #terms(terms: Terms, patterns: readonly TermPattern[]): Plan {
     const { postings, dictionary } = terms;
     const ids = distinct(
-      concatenated(patterns.map((one) => this.#expand(terms, one))),
+      concatenated(patterns.map((one) => fittingTerms(dictionary, one, this.#budget))),
       dictionary.lastId,
     );
     const test = membership(ids, dictionary.lastId);
@@ -218,23 +286,6 @@ export class Matcher {
       spans,
       test,
     );
-  }
-
-  /** The ids of the terms that fit. */
-  #expand({ dictionary }: Terms, { text, anyStart, anyEnd }: TermPattern): Int32Array {
-    this.#budget.put(1);
-    if (!anyStart && !anyEnd) {
-      const id = dictionary.find(text);
-      return id === NONE ? new Int32Array(0) : Int32Array.of(id);
-    }
-    const ids = dictionary.withPrefix(anyStart ? '' : text);
-    this.#budget.answer(ids.length);
-    if (!anyStart) return ids;
-    return retain(ids, (id) => {
-      const term = dictionary.text(id);
-      this.#budget.find(1, term.length);
-      return anyEnd ? term.includes(text) : term.endsWith(text);
-    });
   }
 }
 

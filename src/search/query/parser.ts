@@ -1,273 +1,278 @@
-import { fail } from '../../base/assert.ts';
 import type { Budget } from '../../budget/budget.ts';
-import { excerpt, refuse, unsupported } from '../errors.ts';
-import type { SearchRequest } from '../request.ts';
+import { refuse } from '../errors.ts';
 import type { Field, Schema } from '../schema.ts';
-import { folded, wordsIn } from '../terms.ts';
-import { blobBytes, vectorIn } from '../vectors.ts';
-import { Words } from '../words.ts';
+import { folded } from '../terms.ts';
+import { applyAttribute, readAttributes } from './attributes.ts';
+import { type Clause, filterOf, joined, leaf } from './clauses.ts';
 import {
   circleFilter,
-  numberIn,
-  queriedField,
+  patternOf,
   rangeFilter,
   readBrackets,
   readComparison,
   readTags,
-  requireFlag,
+  tagFilter,
 } from './conditions.ts';
-import { Scanner } from './scanner.ts';
-import type { Filter, Origin, Query, TermPattern } from './syntax.ts';
+import { type Lexer, type Token, withoutEscapes } from './lexer.ts';
+import type { QueryOptions } from './options.ts';
+import { type Precedence, precedenceOf } from './precedence.ts';
+import { QuerySource } from './source.ts';
+import { exactly, NOTHING, type Query } from './syntax.ts';
+import { VectorClauses } from './vector-clauses.ts';
 
 /** Query builders put each further condition into another pair of parentheses. */
 const MAX_DEPTH = 512;
-/** A list of tags is one condition, however long. */
-const MAX_CONDITIONS = 8192;
-const STEPS_PER_CHAR = 100;
-/** They tune an approximate search. */
-const TUNING = /^(EF_RUNTIME|EPSILON|HYBRID_POLICY|BATCH_SIZE|SHARD_K_RATIO)$/;
-const WORD_START = /[\w\\$\x80-\xff]/y;
-const NOTHING: Filter = { kind: 'or', parts: [] };
+const MAX_EDITS = 3;
+/** In a phrase, as in a document, but for `$`. */
+const PHRASE_PART = /[\w$\x80-\xff]+|\\./gs;
 
 /** Null: only stop words, which count as not written. */
-type Parsed = Filter | null;
-/** The TEXT fields in which a bare word is looked for. */
-type Scope = readonly Field[];
+type Parsed = Clause | null;
 
-export function parseQuery(schema: Schema, request: SearchRequest, budget: Budget): Query {
-  budget.spendSteps(request.query.length * STEPS_PER_CHAR);
-  return new Parser(schema, request, budget).query();
+export function parseQuery(schema: Schema, options: QueryOptions, budget: Budget): Query {
+  return new Parser(new QuerySource(schema, options, budget)).query();
 }
 
-function joined(kind: 'and' | 'or', parsed: readonly Parsed[]): Parsed {
-  const parts = parsed.flatMap((part) => (part?.kind === kind ? part.parts : (part ?? [])));
-  return parts.length > 1 ? { kind, parts } : (parts[0] ?? null);
-}
-
-/** Recursive descent. `|` binds loosest, then the space between two conditions, then `-`. */
+/** Parses by precedence. Where Redis allows less, such as no KNN in dialect 1, it accepts the query. */
 class Parser {
-  readonly #schema: Schema;
-  readonly #request: SearchRequest;
-  readonly #budget: Budget;
-  readonly #scanner: Scanner;
+  readonly #source: QuerySource;
+  readonly #lexer: Lexer;
+  readonly #precedence: Precedence;
+  readonly #vectors: VectorClauses;
+  readonly #isDialect1: boolean;
   #depth = 0;
-  #conditions = 0;
-  #distance: Query['distance'] = null;
 
-  constructor(schema: Schema, request: SearchRequest, budget: Budget) {
-    this.#schema = schema;
-    this.#request = request;
-    this.#budget = budget;
-    this.#scanner = new Scanner(request.query, request.parameters, (bytes) => budget.answer(bytes));
+  constructor(source: QuerySource) {
+    this.#source = source;
+    this.#lexer = source.lexer;
+    this.#precedence = precedenceOf(source.options.dialect);
+    this.#vectors = new VectorClauses(source);
+    this.#isDialect1 = source.options.dialect === 1;
   }
 
   query(): Query {
-    const schema = this.#schema;
-    const { inFields, inKeys, filters } = this.#request;
-    const scope =
-      inFields?.map((name) => queriedField(schema, name, 'TEXT')) ??
-      [...schema.fields.values()].filter(
-        ({ type, flags }) => type === 'TEXT' && !flags.has('NOINDEX'),
-      );
-    const parts = [(this.#scanner.peek() === '' ? null : this.#union(scope)) ?? NOTHING];
-    const nearest = this.#scanner.take('=>') ? this.#nearest() : null;
-    if (this.#scanner.peek() !== '') this.#scanner.fail();
-    if (inKeys !== null) parts.push({ kind: 'keys', keys: inKeys });
-    for (const { type, name, words } of filters)
-      parts.push(
-        (type === 'GEO' ? circleFilter : rangeFilter)(queriedField(schema, name, type), words),
-      );
-    return { filter: joined('and', parts) ?? NOTHING, distance: this.#distance, nearest };
+    const lexer = this.#lexer;
+    const clause = lexer.next.kind === 'end' ? null : this.#expression(0);
+    const nearest = lexer.skip('=>') ? this.#vectors.nearest() : null;
+    lexer.expect('end');
+    return { filter: filterOf(clause, this.#source), distances: this.#vectors.distances, nearest };
   }
 
-  #union(scope: Scope): Parsed {
-    const alternatives: Parsed[] = [];
-    do {
-      const parts: Parsed[] = [];
-      do parts.push(this.#operand(scope));
-      while (!this.#scanner.sees(/[|)]|=>|$/y));
-      alternatives.push(joined('and', parts));
-    } while (this.#scanner.take('|'));
-    return joined('or', alternatives);
-  }
-
-  #operand(scope: Scope): Parsed {
+  /** The operand of an operator with this precedence. */
+  #expression(operator: number): Parsed {
     if (++this.#depth > MAX_DEPTH)
       refuse(`Syntax error: the query is nested more than ${MAX_DEPTH} deep`);
-    this.#budget.look(this.#depth);
-    this.#count(1);
-    const parsed = this.#primary(scope);
-    if (this.#scanner.sees(/=>\s*\{/y)) unsupported('a full-text attribute (=>{...})');
+    const lexer = this.#lexer;
+    const { tokens, and, or } = this.#precedence;
+    let left = this.#operand();
+    while ((tokens[lexer.next.kind] ?? 0) > operator) {
+      if (lexer.next.kind === '=>') {
+        if (lexer.matchAt(lexer.next.end, /\s*\[/y) !== undefined) break;
+        this.#attributes(left);
+      } else if (lexer.skip('|')) left = joined('or', left, this.#expression(or), this.#isDialect1);
+      else left = this.#intersection(left, and);
+    }
     this.#depth--;
-    return parsed;
+    return left;
   }
 
-  #count(conditions: number): void {
-    this.#conditions += conditions;
-    this.#budget.put(conditions);
-    if (this.#conditions > MAX_CONDITIONS)
-      refuse(
-        `ERR a query is limited to ${MAX_CONDITIONS} conditions. List tags in one pair of braces`,
-      );
-  }
-
-  #primary(scope: Scope): Parsed {
-    const scanner = this.#scanner;
-    if (scanner.take('-')) {
-      const part = this.#operand(scope);
-      return part && { kind: 'not', part };
-    }
-    if (scanner.take('(')) {
-      const inner = this.#union(scope);
-      scanner.expect(')');
-      return inner;
-    }
-    if (scanner.take('@')) return this.#condition();
-    if (scanner.match(/\*(?![\w\\$\x80-\xff])/y)) return { kind: 'all' };
-    if (!scanner.match(/ismissing\s*\(\s*@/iy)) return this.#text(scope);
-    const field = queriedField(this.#schema, scanner.word());
-    requireFlag(field, 'INDEXMISSING');
-    scanner.expect(')');
-    return { kind: 'missing', field };
-  }
-
-  /** After `@`. */
-  #condition(): Parsed {
-    const scanner = this.#scanner;
-    const schema = this.#schema;
-    const name = scanner.word();
-    const operator = scanner.match(/[=!]=|[<>]=?/y);
-    if (operator !== undefined)
-      return readComparison(scanner, queriedField(schema, name, 'NUMERIC'), operator);
-    if (scanner.match(/:\s*\{/y)) return readTags(scanner, queriedField(schema, name, 'TAG'));
-    if (scanner.match(/:\s*\[\s*VECTOR_RANGE\b/iy)) return this.#vectorRange(name);
-    if (scanner.match(/:\s*\[/y)) return readBrackets(scanner, schema, name);
-    const names = [name];
-    while (scanner.take('|')) names.push(scanner.word());
-    scanner.expect(':');
-    return this.#operand(names.map((one) => queriedField(schema, one, 'TEXT')));
-  }
-
-  #text(scope: Scope): Parsed {
-    const scanner = this.#scanner;
-    if (scanner.take('%')) unsupported('fuzzy full-text search (%word%)');
-    if (scanner.take('~')) unsupported('full-text scoring (~word)');
-    if (scanner.take("w'")) unsupported("a wildcard pattern (w'...')");
-    if (scanner.sees(/["']/y)) return this.#quoted(scope);
-    if (this.#request.dialect > 1) return this.#word(scope);
-    // In dialect 1, a field or a minus applies to all words that follow.
-    const alternatives: Parsed[] = [];
+  /** Numbers and patterns bind to what precedes them. A loop takes them, however many they are. */
+  #intersection(left: Parsed, and: number): Parsed {
+    const { tokens } = this.#precedence;
+    const tight = this.#isDialect1 ? and : (tokens.pattern as number);
+    const operands = [left];
     do {
-      const words = [this.#word(scope)];
-      while (scanner.sees(WORD_START)) words.push(this.#word(scope));
-      alternatives.push(joined('and', words));
-    } while (scanner.match(/\|\s*(?=[\w\x80-\xff])/y));
-    return joined('or', alternatives);
+      const operand = this.#expression(tight);
+      if (!this.#isDialect1) while (this.#seesAttributes) this.#attributes(operand);
+      operands.push(operand);
+    } while ((tokens[this.#lexer.next.kind] ?? 0) === tight && tight > and);
+    return operands.reduceRight((right, part) => joined('and', part, right, this.#isDialect1));
   }
 
-  #quoted(scope: Scope): Parsed {
-    const scanner = this.#scanner;
-    // In dialect 1 single quotes mean nothing, but redis-om sends them.
-    if (this.#request.dialect === 1 && scanner.take("'")) {
-      const words = this.#operand(scope);
-      scanner.expect("'");
-      return words;
+  get #seesAttributes(): boolean {
+    const { kind, end } = this.#lexer.next;
+    return kind === '=>' && this.#lexer.matchAt(end, /\s*\[/y) === undefined;
+  }
+
+  #attributes(clause: Parsed): void {
+    this.#lexer.take();
+    for (const attribute of readAttributes(this.#source)) {
+      if (applyAttribute(clause ?? {}, attribute)) continue;
+      if (clause?.kind === 'leaf' && clause.filter.kind === 'near')
+        this.#vectors.applyAttribute(clause.filter, attribute.token, attribute.value);
+      else this.#lexer.fail('Invalid attribute', attribute.token);
     }
-    const quoted = scanner.quoted() ?? '';
-    const [text = '', second] = wordsIn(quoted);
-    if (second !== undefined || /(?<!\\)\*/.test(quoted))
-      unsupported('full-text search for a phrase');
-    return this.#term(scope, { text, anyStart: false, anyEnd: false });
   }
 
-  #word(scope: Scope): Parsed {
-    const scanner = this.#scanner;
-    const anyStart = scanner.take('*');
-    const text = folded(scanner.parameter() ?? scanner.word());
-    const anyEnd = scanner.takeAttached('*');
-    // Punctuation without a meaning in queries separates words, as it does in documents.
-    scanner.match(/[.,/?#&+^`!<>]+|(?<=\S)['=](?=\w)/y);
-    return this.#term(scope, { text, anyStart, anyEnd });
-  }
-
-  #term(scope: Scope, pattern: TermPattern): Parsed {
-    const { text, anyStart, anyEnd } = pattern;
-    if (scope.length === 0)
-      this.#scanner.fail('Syntax error: the index has no TEXT field for the word', text);
-    if (text === '') for (const field of scope) requireFlag(field, 'INDEXEMPTY');
-    const isStopWord = !anyStart && !anyEnd && this.#schema.stopWords.has(text);
-    if (isStopWord && !this.#request.keepsStopWords) return null;
-    this.#count(scope.length);
-    return joined(
-      'or',
-      scope.map((field) => ({ kind: 'terms', field, patterns: [pattern] })),
-    );
-  }
-
-  #vectorRange(name: string): Filter {
-    const radius = numberIn(this.#scanner.value());
-    if (radius < 0) refuse('Syntax error: the radius of VECTOR_RANGE is negative');
-    const origin = this.#origin(name);
-    this.#scanner.expect(']');
-    const alias = this.#attributes();
-    if (alias !== undefined) this.#yieldDistance(origin, alias);
-    return { kind: 'near', origin, radius };
-  }
-
-  /** After `=>`. Returns K. */
-  #nearest(): number {
-    const scanner = this.#scanner;
-    if (!scanner.match(/\[\s*KNN\b/iy)) scanner.fail();
-    const count = new Words([scanner.value()]).integer('KNN');
-    scanner.expect('@');
-    const origin = this.#origin(scanner.word());
-    let alias = `__${origin.field.name}_score`;
-    while (!scanner.take(']')) alias = this.#attribute(scanner.word(), 'AS') ?? alias;
-    this.#yieldDistance(origin, this.#attributes() ?? alias);
-    return count;
-  }
-
-  #origin(name: string): Origin {
-    const field = queriedField(this.#schema, name, 'VECTOR');
-    const shape = field.vector ?? fail('a VECTOR field has a shape');
-    const blob = this.#scanner.parameter() ?? this.#scanner.fail();
-    const vector = vectorIn(blob, shape);
-    if (vector !== null) return { field, vector };
-    if (blob.length === blobBytes(shape))
-      refuse('ERR the query vector has a number that is not finite');
-    return refuse(
-      `ERR the query vector has ${blob.length} bytes, but \`${excerpt(name)}\` needs ${blobBytes(shape)}`,
-    );
-  }
-
-  /** Reads `=>{$name: value; ...}` if it is next. Returns the name that it gives the distance. */
-  #attributes(): string | undefined {
-    const scanner = this.#scanner;
-    if (!scanner.match(/=>\s*\{/y)) return undefined;
-    let alias: string | undefined;
-    while (!scanner.take('}')) {
-      scanner.expect('$');
-      const name = scanner.word();
-      scanner.expect(':');
-      alias = this.#attribute(name, 'YIELD_DISTANCE_AS') ?? alias;
-      scanner.take(';');
+  #operand(): Parsed {
+    const lexer = this.#lexer;
+    this.#source.countCondition();
+    if (this.#seesMissing) return this.#missing();
+    if (this.#source.seesValue) return this.#words();
+    const token = lexer.take();
+    switch (token.kind) {
+      case '(': {
+        const inner = this.#expression(0);
+        lexer.expect(')');
+        return inner;
+      }
+      case '-':
+      case '~': {
+        const kind = token.kind === '-' ? 'not' : 'optional';
+        const part = this.#expression(this.#precedence[kind]);
+        return part && { kind, part };
+      }
+      case '*':
+        return leaf({ kind: 'all' });
+      case 'field':
+        return this.#condition(token);
+      case '%':
+        return this.#fuzzy();
+      case '"':
+        return this.#isDialect1 ? this.#phraseOfTokens() : lexer.fail(undefined, token);
+      case 'quoted':
+        return token.text === '' ? term('') : this.#phrase(wordsOfPhrase(token.text));
+      case 'pattern':
+      case 'wildcards': {
+        const pattern = patternOf(this.#source, token);
+        return { kind: 'text', pattern: { ...pattern, text: folded(pattern.text) } };
+      }
+      default:
+        return lexer.fail(undefined, token);
     }
-    return alias;
   }
 
-  /** Reads a value, and returns it if `name` is the wanted one. */
-  #attribute(name: string, wanted: string): string | undefined {
-    const value = this.#scanner.value();
-    if (name.toUpperCase() === wanted) return value;
-    return TUNING.test(name.toUpperCase())
-      ? undefined
-      : this.#scanner.fail('Unknown attribute', name);
+  get #seesMissing(): boolean {
+    const { kind, text, end } = this.#lexer.next;
+    return kind === 'word' && /^ismissing$/i.test(text) && !!this.#lexer.matchAt(end, /\s*\(\s*@/y);
   }
 
-  #yieldDistance(origin: Origin, name: string): void {
-    if (this.#distance !== null) unsupported('a query that yields several distances');
-    if (this.#schema.fields.has(name))
-      refuse(`Property \`${excerpt(name)}\` already exists in schema`);
-    this.#distance = { ...origin, name };
+  #missing(): Clause {
+    const lexer = this.#lexer;
+    lexer.take();
+    lexer.expect('(');
+    const name = lexer.expect('field');
+    const field = this.#source.knownField(name);
+    if (!field.flags.has('INDEXMISSING'))
+      lexer.fail("'ismissing' requires defining the field with 'INDEXMISSING'", name);
+    lexer.expect(')');
+    return leaf({ kind: 'missing', field });
   }
+
+  #textOf(token: Token): string {
+    return folded(withoutEscapes(this.#source.valueOf(token)));
+  }
+
+  #isStopWord({ kind, text }: Token): boolean {
+    const { schema, options } = this.#source;
+    return kind === 'word' && !options.keepsStopWords && schema.stopWords.has(folded(text));
+  }
+
+  /** One word. In dialect 1, a row of them is one operand, which a number can only be the second of. */
+  #words(): Parsed {
+    const lexer = this.#lexer;
+    const first = lexer.take();
+    if (this.#isStopWord(first)) return null;
+    const parts = [term(this.#textOf(first))];
+    while (this.#isDialect1 && this.#source.seesValue && !this.#seesMissing) {
+      if (this.#isStopWord(lexer.next) || (lexer.next.kind === 'number' && parts.length > 1)) break;
+      this.#source.countCondition();
+      parts.push(term(this.#textOf(lexer.take())));
+    }
+    return parts.length === 1 ? (parts[0] as Clause) : { kind: 'and', parts };
+  }
+
+  /** In dialect 1, after the first quote. */
+  #phraseOfTokens(): Parsed {
+    const lexer = this.#lexer;
+    if (lexer.skip('"')) return term('');
+    const words: string[] = [];
+    while (!lexer.skip('"')) {
+      const token = lexer.next.kind === 'end' ? lexer.fail() : lexer.take();
+      if (token.kind === 'pattern') lexer.fail('Syntax error: a phrase has a `*`', token);
+      if (token.text !== '' && !this.#isStopWord(token)) words.push(token.text);
+    }
+    if (words.length > 1) return this.#phrase(words);
+    return words[0] === undefined
+      ? null
+      : { ...term(folded(withoutEscapes(words[0]))), isVerbatim: true };
+  }
+
+  #phrase(words: readonly string[]): Clause {
+    const parts = words.map((word): Clause => {
+      this.#source.countCondition();
+      return { ...term(folded(withoutEscapes(word))), isVerbatim: true };
+    });
+    return parts.length === 0 ? leaf(NOTHING) : { kind: 'and', parts, isPhrase: true };
+  }
+
+  /** After the first `%`. */
+  #fuzzy(): Clause {
+    const lexer = this.#lexer;
+    let edits = 1;
+    while (edits < MAX_EDITS && lexer.skip('%')) edits++;
+    const text = folded(withoutEscapes(this.#source.value()));
+    for (let left = edits; left > 0; left--) lexer.expect('%');
+    return { kind: 'text', pattern: { ...exactly(text), edits } };
+  }
+
+  #condition(name: Token): Parsed {
+    const source = this.#source;
+    const lexer = this.#lexer;
+    const operator = lexer.matchAt(name.end, /\s*([=!]=|[<>]=?)/y);
+    if (operator !== undefined) {
+      lexer.seek(name.end + operator.length);
+      return leaf(readComparison(source, source.knownField(name, 'NUMERIC'), operator.trim()));
+    }
+    const names = [name];
+    while (lexer.skip('|')) names.push(lexer.next.kind === 'field' ? lexer.take() : this.#name());
+    lexer.expect(':');
+    if (names.length === 1 && lexer.next.kind === '{') {
+      const field = source.field(name, 'TAG');
+      const tags = readTags(source);
+      return field === undefined ? this.#withoutField(name) : leaf(tagFilter(field, tags));
+    }
+    if (names.length === 1 && lexer.skip('[')) return this.#brackets(name);
+    const scope = names.flatMap((one): Field | [] => source.field(one, 'TEXT') ?? []);
+    const part = this.#expression(this.#precedence.field);
+    if (part !== null) part.scope = part.scope?.filter((field) => scope.includes(field)) ?? scope;
+    return part;
+  }
+
+  #name(): Token {
+    this.#source.countCondition();
+    return this.#lexer.expect(this.#lexer.next.kind === 'number' ? 'number' : 'word');
+  }
+
+  /** After `[`. */
+  #brackets(name: Token): Parsed {
+    const source = this.#source;
+    if (this.#lexer.next.text.toUpperCase() === 'VECTOR_RANGE') {
+      this.#lexer.take();
+      return leaf(this.#vectors.range(name));
+    }
+    const words = readBrackets(source);
+    const field = source.field(name, words.length === 4 ? 'GEO' : 'NUMERIC');
+    if (field === undefined) return this.#withoutField(name);
+    return leaf((words.length === 4 ? circleFilter : rangeFilter)(field, words));
+  }
+
+  /** In dialect 1, a condition on an unknown field counts as not written. One of another type fails. */
+  #withoutField({ text }: Token): Parsed {
+    return this.#source.schema.fields.has(withoutEscapes(text)) ? leaf(NOTHING) : null;
+  }
+}
+
+function term(text: string): Clause & { kind: 'text' } {
+  return { kind: 'text', pattern: exactly(text) };
+}
+
+function wordsOfPhrase(text: string): string[] {
+  const words: string[] = [];
+  let end = -1;
+  for (const { 0: part, index } of text.matchAll(PHRASE_PART)) {
+    words.push(index === end ? words.pop() + part : part);
+    end = index + part.length;
+  }
+  return words;
 }

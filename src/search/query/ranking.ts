@@ -1,4 +1,4 @@
-/** Picks the first few of many documents without sorting them all. Among equals, the lower key wins. */
+/** Picks the first few of many documents without sorting them all. */
 
 import type { FieldIndex, Terms } from '../contents/fields.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
@@ -13,12 +13,16 @@ const MAX_FRONT_TERMS = 2048;
 /** A prime that divides no length, so stepping by it visits every place of an array once. */
 const STRIDE = 2_654_435_761;
 
-/** The `count` documents with the lowest scores, in no order. NaN is above all numbers. */
+/**
+ * The `count` documents with the lowest scores, in no order. NaN is above all numbers. Among equals the lower
+ * key wins, unless `breakTie` chooses.
+ */
 export function lowest(
   { keys }: SearchIndex,
   documents: Int32Array,
   scores: Float64Array,
   count: number,
+  breakTie = (tied: Int32Array, wanted: number): number[] => keys.firstOf(tied, wanted),
 ): number[] {
   if (count >= documents.length) return Array.from(documents);
   if (count === 0) return [];
@@ -31,7 +35,7 @@ export function lowest(
     if (isOpen ? !Number.isNaN(score) : score < bound) below.push(document);
     return isOpen ? Number.isNaN(score) : score === bound;
   });
-  return below.concat(keys.firstOf(tied, count - below.length));
+  return below.concat(breakTie(tied, count - below.length));
 }
 
 /** Scores often ascend or descend. In a scattered order, few are below the bound found so far. */

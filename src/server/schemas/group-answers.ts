@@ -102,15 +102,27 @@ const INDEX = fields(STRING, 'name definition');
 const ROW = tuple(STRING, nullable(STRING), nullable(STRING), list(tuple(STRING, STRING)));
 const INDEX_COUNTS = object(
   fields(COUNT, 'documents failures terms records sortTexts vectorBytes'),
+  fields(COUNT, 'words postings positions'),
+);
+const FAILED = list(
+  object({ ...fields(COUNT, 'place count version'), ...fields(STRING, 'key reason') }),
+);
+
+export const QUERY_STATISTICS: Schema = list(
+  nullable(
+    object({ ...fields(COUNT, 'documents length'), terms: list(list(tuple(STRING, COUNT))) }),
+  ),
 );
 
 // A group that lacks the index answers null.
 export const SEARCH_PART: Schema = nullable(
-  object({
-    ...INDEX,
-    total: COUNT,
-    nearest: nullable({ ...INTEGER, minimum: 0 }),
-    rows: list(ROW),
-  }),
+  object(
+    { ...INDEX, total: COUNT, nearest: nullable({ ...INTEGER, minimum: 0 }), rows: list(ROW) },
+    { ranks: list(tuple(nullable(STRING), COUNT)) },
+  ),
 );
-export const INFO_PART: Schema = nullable(object({ ...INDEX, counts: INDEX_COUNTS }));
+export const INFO_PART: Schema = nullable(
+  object({ ...INDEX, counts: INDEX_COUNTS }, { failed: FAILED }),
+);
+export const TAGS_PART: Schema = nullable(object({ ...INDEX, tags: list(STRING) }));
+export const STATISTICS_PART: Schema = nullable(object(INDEX, { statistics: QUERY_STATISTICS }));

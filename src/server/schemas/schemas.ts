@@ -28,9 +28,12 @@ import {
   GROUP_IDENTITY,
   INFO_PART,
   PART_DETAIL,
+  QUERY_STATISTICS,
   SEARCH_PART,
   SLOT_FACTS,
   SLOT_MAP_FACTS,
+  STATISTICS_PART,
+  TAGS_PART,
 } from './group-answers.ts';
 import {
   ANSWER,
@@ -244,6 +247,9 @@ export const SCHEMAS: Readonly<Record<SchemaName, Schema>> = {
   partDetail: PART_DETAIL,
   searchPart: SEARCH_PART,
   infoPart: INFO_PART,
+  tagsPart: TAGS_PART,
+  statisticsPart: STATISTICS_PART,
+  queryStatistics: QUERY_STATISTICS,
   feedScope: FEED_SCOPE,
   feedMark: FEED_MARK,
   feedCursor: FEED_CURSOR,

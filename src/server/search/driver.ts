@@ -50,7 +50,10 @@ function* dropInBatches(client: Identity, index: string): Flow {
         )
       : reply;
   for (let count = BATCH_KEYS; count === BATCH_KEYS; ) {
-    const page = yield [node, ['ft.search', name, '*', 'NOCONTENT', 'LIMIT', '0', `${BATCH_KEYS}`]];
+    const search = ['ft.search', name, '*', 'NOCONTENT', 'LIMIT', '0', `${BATCH_KEYS}`];
+    // By key, a page costs little however many documents are left. Feature level 3 has no other order.
+    let page = yield [node, [...search, 'SORTBY', '__key']];
+    if (isError(page) && page.text.includes('`__key`')) page = yield [node, search];
     if (isError(page)) return outcome(page);
     // The permissions were checked for these prefixes, and another index may have taken the name since.
     const keys = listIn(page instanceof ProtocolReply ? page.resp2 : page)

@@ -1,10 +1,12 @@
 import type { DataCommand } from '../../commands/command.ts';
 import { programOf } from '../../commands/scripting/calls.ts';
 import { hasIndexes } from '../../commands/search/catalog.ts';
+import type { IndexRequest } from '../../commands/search/declare.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
+import type { Build } from '../../search/contents/builds.ts';
 import { indexesOf } from '../../search/contents/indexes.ts';
 import type { SearchIndex } from '../../search/contents/search-index.ts';
 import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
@@ -36,12 +38,6 @@ interface IndexWait extends Wait {
 interface Call {
   readonly command: DataCommand;
   readonly request: unknown;
-}
-
-/** What the requests of commands on the contents of an index have in common. */
-interface IndexRequest {
-  readonly index: string;
-  readonly timeout?: number;
 }
 
 /** Keeps this node's indexes up to date in slices, and holds searches until theirs is built. */
@@ -136,6 +132,18 @@ export class Indexer {
     return hasWorked;
   }
 
+  /** The reserve is not for builds. A document that several indexes share is finished before the next. */
+  #stepBuild(build: Build, slice: Slice): boolean {
+    const { scan, members } = build;
+    if (scan.left === 0 || this.#host.facts.memory.isExhausted) return false;
+    const visit = build.step();
+    if (visit === null) return true;
+    this.#noteSize(this.#bytes + visit.addedBytes);
+    if (visit.isShared)
+      stepAll(members, slice, (index) => index.changedKeys > 0 && this.#step(index));
+    return true;
+  }
+
   /** Returns whether work is left. */
   #work({ keyspace, snapshots, turns }: Replica, slice: Slice): boolean {
     const { backpressure, facts } = this.#host;
@@ -149,11 +157,12 @@ export class Indexer {
     }
     const all = indexesOf(keyspace).all();
     this.#noteSize(indexesOf(keyspace).bytes);
-    stepAll(all, slice, (index) => index.changedKeys > 0 && this.#step(index));
-    // The reserve is not for builds.
-    const mayStep = (index: SearchIndex): boolean =>
-      index.changedKeys > 0 || !(index.isBuilding && facts.memory.isExhausted);
-    const hasMore = stepAll(all, slice, (index) => mayStep(index) && this.#step(index));
+    const hasChanges = stepAll(all, slice, (index) => this.#step(index));
+    const builds = indexesOf(keyspace).builds();
+    stepAll(builds, slice, (build) => this.#stepBuild(build, slice));
+    const hasMore =
+      hasChanges ||
+      (!facts.memory.isExhausted && all.some((index) => index.isBuilding || index.changedKeys > 0));
     // Deletions must pass while it is paused.
     backpressure.awaitsIndexes =
       !this.#isPaused && all.some((index) => index.changedKeys > SMALL_BACKLOG);
@@ -162,13 +171,9 @@ export class Indexer {
   }
 }
 
-/** Takes turns among the indexes, at least once. Returns whether work is left. */
-function stepAll(
-  indexes: SearchIndex[],
-  slice: Slice,
-  step: (index: SearchIndex) => boolean,
-): boolean {
-  let busy = indexes.filter(step);
+/** Takes turns among the indexes or builds, at least once. Returns whether work is left. */
+function stepAll<T>(all: readonly T[], slice: Slice, step: (one: T) => boolean): boolean {
+  let busy = all.filter(step);
   while (busy.length > 0 && !slice.isOver()) busy = busy.filter(step);
   return busy.length > 0;
 }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { readSlotFacts, type SlotFacts } from '../../../src/admin/cluster/survey.ts';
 import { Malformed, readPeerJson, type SchemaName } from '../../../src/base/peer-json/read.ts';
-import { mergeParts } from '../../../src/commands/search/group-parts.ts';
+import { mergeParts } from '../../../src/commands/search/merge-parts.ts';
 import { ReplyWriter } from '../../../src/resp/encoder.ts';
 import { isError } from '../../../src/resp/reply.ts';
 import { SCHEMAS } from '../../../src/server/schemas/schemas.ts';

@@ -1,5 +1,6 @@
 /** What a source's commands do to definitions. Each may come twice, and none deletes a document. */
 import type { Args } from '../../../resp/args.ts';
+import { firstName, readAddedFields, withFields } from '../../../search/alter.ts';
 import { excerpt, refuse, unsupported } from '../../../search/errors.ts';
 import { readSchema } from '../../../search/schema.ts';
 import { unknownArgument, Words } from '../../../search/words.ts';
@@ -58,9 +59,7 @@ function readArguments(command: string, name: string, words: Words): CatalogChan
     case 'CREATE':
       return { kind: 'put', item: INDEX + name, text: checked(words.take('SCHEMA', words.left)) };
     case 'ALTER':
-      if (words.option('SKIPINITIALSCAN')) unsupported('SKIPINITIALSCAN');
-      for (const word of ['SCHEMA', 'ADD']) words.choice(command, [word]);
-      return readAlter(name, words.take('ADD', words.left));
+      return { kind: 'alter', index: name, fields: readAddedFields(words) };
     case 'DROP':
     case 'DROPINDEX':
       if (
@@ -77,11 +76,6 @@ function readArguments(command: string, name: string, words: Words): CatalogChan
     default:
       return unsupported(excerpt(command));
   }
-}
-
-function readAlter(index: string, fields: readonly string[]): CatalogChange {
-  readSchema(['SCHEMA', ...fields]);
-  return { kind: 'alter', index, fields };
 }
 
 function checked(definition: readonly string[]): string {
@@ -111,10 +105,8 @@ export function applyChange(catalog: Catalog, change: CatalogChange): void {
 function addFields(catalog: Catalog, item: string, fields: readonly string[]): void {
   const text = catalog.get(item);
   if (text === undefined) return;
-  const definition: string[] = JSON.parse(text);
-  const [first = ''] = readSchema(['SCHEMA', ...fields]).fields.keys();
-  if (!readSchema(definition).fields.has(first))
-    catalog.put(item, checked([...definition, ...fields]));
+  if (!readSchema(JSON.parse(text)).fields.has(firstName(fields)))
+    catalog.put(item, withFields(text, fields).text);
 }
 
 /** Valkey has indexes in any database. Notes are about none. */

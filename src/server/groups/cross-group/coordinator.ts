@@ -6,6 +6,8 @@ import type { KeyName } from '../../../commands/cross-group/format.ts';
 import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
 import type { Args } from '../../../resp/args.ts';
 import { isError, OK, type Reply } from '../../../resp/reply.ts';
+import { indexesOf } from '../../../search/contents/indexes.ts';
+import { isFullText } from '../../../search/text/text-index.ts';
 import { SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { isStandaloneClient } from '../../observe/client-modes.ts';
@@ -98,6 +100,12 @@ export class Coordinator implements Cluster, Destination {
 
   applied(group: string): number {
     return this.#parts.sessions.applied(group);
+  }
+
+  lacksWords(index: string): boolean {
+    const keyspace = this.#host.node.replica?.keyspace;
+    const schema = keyspace && indexesOf(keyspace).find(index)?.schema;
+    return schema !== undefined && ![...schema.fields.values()].some(isFullText);
   }
 
   get contacts(): Contacts {

@@ -2,7 +2,12 @@
 
 import type { KeyName } from '../../../commands/cross-group/format.ts';
 import { getKeys } from '../../../commands/key-positions.ts';
-import { indexPart, mergeParts } from '../../../commands/search/group-parts.ts';
+import {
+  mergeParts,
+  mergeStatistics,
+  partCommand,
+  statisticsCommand,
+} from '../../../commands/search/merge-parts.ts';
 import type { Args } from '../../../resp/args.ts';
 import { isError, MapReply, NULL_ARRAY, type Reply } from '../../../resp/reply.ts';
 import { listIn, textIn } from '../calls/own-commands.ts';
@@ -92,16 +97,21 @@ export function mergeStreams(replies: readonly Reply[]): Reply {
 
 /** A command about all keys, in each of these groups. `random`: from 0 up to, but without, 1. */
 export function splitByGroup(
-  { command, args }: Operation,
+  { command, args, statistics }: Operation,
   groups: string[],
   random: number,
 ): Split {
   const each = (words: readonly Word[]): Piece[] => groups.map((group) => ({ group, words }));
   if (command.usesIndex === 'contents') {
     const words = args.strings();
+    if (statistics === 'wanted')
+      return {
+        pieces: each(statisticsCommand(words)),
+        merge: (replies) => mergeStatistics(replies.map(textIn)),
+      };
     return {
-      pieces: each([indexPart.name, ...words]),
-      merge: (replies) => mergeParts(words, replies.map(textIn)),
+      pieces: each(partCommand(words, statistics)),
+      merge: (replies) => mergeParts(words, replies.map(textIn), statistics),
     };
   }
   const policy = policyOf(command);

@@ -2,6 +2,7 @@ import { outcomeOf } from '../../../client/errors.ts';
 import type { CommandTable } from '../../../commands/command-table.ts';
 import type { Missing } from '../../../commands/cross-group/format.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
+import { STATISTICS_CHANGED } from '../../../commands/search/merge-parts.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
 import { Attempt } from '../../../slots/commit/attempt.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
@@ -27,6 +28,7 @@ import {
   SLOT_IN_MOVE,
   unavailable,
 } from './result.ts';
+import { type Definitions, withStatistics } from './search-statistics.ts';
 import {
   type GroupAnswer,
   type GroupPart,
@@ -57,7 +59,7 @@ interface LockTerms {
   readonly letsExpire: boolean;
 }
 
-export interface Cluster {
+export interface Cluster extends Definitions {
   readonly table: CommandTable;
   readonly view: SlotView;
   readonly electionTimeout: number;
@@ -114,11 +116,25 @@ export class Transaction {
     if (unserved !== null)
       return this.#dropPrefetched() ? AGAIN : { kind: 'later', error: unserved };
     for (let round = 0; plan.isRead && round < OPTIMISTIC_ROUNDS; round++) {
-      const result = yield* this.#read(plan, plan.parts.size > 1);
+      const result = yield* this.#readWork(work);
       if (result !== null) return result;
     }
-    if (plan.isRead && work.operations.some(searches)) return yield* this.#readLocked(plan);
-    return yield* this.#commit(work, plan, complete);
+    if (!work.operations.some(searches)) return yield* this.#commit(work, plan, complete);
+    if (plan.isRead) return yield* this.#readLocked(work, plan);
+    const scored = yield* withStatistics(this.#cluster, work, false, (asking) => this.peek(asking));
+    return 'kind' in scored ? scored : yield* this.#commit(scored, this.plan(scored), complete);
+  }
+
+  /** One round of a read. Null: it must be repeated. */
+  *#readWork(work: Work): Steps<Result | null> {
+    const isSpread = this.plan(work).parts.size > 1;
+    const scored = isSpread
+      ? yield* withStatistics(this.#cluster, work, true, (asking) => this.peek(asking))
+      : work;
+    if ('kind' in scored) return scored === AGAIN ? null : scored;
+    const plan = this.plan(scored);
+    const result = plan.unserved === null ? yield* this.#read(plan, plan.parts.size > 1) : AGAIN;
+    return result?.kind === 'done' && result.replies.includes(STATISTICS_CHANGED) ? null : result;
   }
 
   #silent(groups: readonly string[], elections: number): string[] {
@@ -202,7 +218,7 @@ export class Transaction {
    * Keeps writers off while it reads. The steps stay out of the log, where every member would have to
    * search, and build its index first. The reads check for changes as ever, so a lost lock does no harm.
    */
-  *#readLocked(plan: Plan): Steps<Result> {
+  *#readLocked(work: Work, plan: Plan): Steps<Result> {
     const attempt = this.#attempt(plan);
     const timeout = this.#lockTimeout.elections * this.#cluster.electionTimeout;
     const locks = [...plan.parts].map(
@@ -210,8 +226,7 @@ export class Transaction {
     );
     const failure = yield* this.#lock(attempt, plan, new Map(locks));
     let result = failure === null ? null : yield* this.failed(plan, failure);
-    for (let round = 0; round < OPTIMISTIC_ROUNDS; round++)
-      result ??= yield* this.#read(plan, true);
+    for (let round = 0; round < OPTIMISTIC_ROUNDS; round++) result ??= yield* this.#readWork(work);
     return yield* aborted(attempt, result ?? AGAIN);
   }
 

@@ -2,6 +2,7 @@ import { assert } from '../../../base/assert.ts';
 import type { DataCommand } from '../../../commands/command.ts';
 import type { CommandTable } from '../../../commands/command-table.ts';
 import type { Detail, KeyName, Terms } from '../../../commands/cross-group/format.ts';
+import type { GivenStatistics } from '../../../commands/search/merge-parts.ts';
 import { keysOfCommand } from '../../../commands/slots/keys-of.ts';
 import type { ExecRequest, Watch } from '../../../commands/transactions/exec.ts';
 import { Args } from '../../../resp/args.ts';
@@ -21,6 +22,8 @@ export interface Operation {
   readonly isCheck?: boolean;
   /** An internal command for every group that has slots. */
   readonly isForAll?: boolean;
+  /** Of a search with scores. `wanted`: it does not search, and its reply is the statistics. */
+  readonly statistics?: GivenStatistics | 'wanted';
 }
 
 /** What must happen atomically. */

@@ -1,0 +1,34 @@
+import type { SearchIndex } from './search-index.ts';
+
+const NO_INDEXES: readonly SearchIndex[] = [];
+
+/** Finds the indexes of a key with one look-up for each length of their prefixes, however many they are. */
+export class PrefixTable {
+  readonly #byPrefix: Map<string, SearchIndex[]> = new Map();
+  readonly #lengths: readonly number[];
+
+  constructor(indexes: Iterable<SearchIndex>) {
+    for (const index of indexes) {
+      let last: string | undefined;
+      for (const prefix of index.schema.prefixes.toSorted()) {
+        // A shorter prefix of the same index covers its keys already.
+        if (last !== undefined && prefix.startsWith(last)) continue;
+        last = prefix;
+        if (!this.#byPrefix.has(prefix)) this.#byPrefix.set(prefix, []);
+        this.#byPrefix.get(prefix)?.push(index);
+      }
+    }
+    const lengths = new Set(Array.from(this.#byPrefix.keys(), ({ length }) => length));
+    this.#lengths = [...lengths].sort((a, b) => a - b);
+  }
+
+  indexesOf(key: string): readonly SearchIndex[] {
+    let found = NO_INDEXES;
+    for (const length of this.#lengths) {
+      if (length > key.length) break;
+      const some = this.#byPrefix.get(key.slice(0, length));
+      if (some !== undefined) found = found.length === 0 ? some : found.concat(some);
+    }
+    return found;
+  }
+}

@@ -1,0 +1,231 @@
+import type { Budget } from '../../budget/budget.ts';
+import type { SearchIndex } from '../contents/search-index.ts';
+import { Scratch } from '../tables/scratch.ts';
+import type { Matcher } from './matcher.ts';
+import type { QueryOptions } from './options.ts';
+import { spread } from './proximity.ts';
+import { estimate, type ScoreNode, scoreTree, termFilters } from './score-tree.ts';
+import { type Corpus, hyperbolicTangent, SCORERS, type Scorer } from './scorers.ts';
+import type { Statistics } from './statistics.ts';
+import type { Filter, TextFilter } from './syntax.ts';
+import { termLists } from './term-lists.ts';
+import { prefersRecords, wordsOf } from './text-terms.ts';
+
+const SCORE_STEPS = 15;
+
+/** By document: its place in the list that is being scored, plus 1. All are 0 between two uses. */
+const placeScratch: Scratch = new Scratch();
+
+/** A query on an index. */
+export interface Parts {
+  readonly index: SearchIndex;
+  readonly matcher: Matcher;
+  readonly budget: Budget;
+  readonly options: QueryOptions;
+  readonly filter: Filter;
+}
+
+type TermNode = ScoreNode & { kind: 'term' };
+
+/** Of the documents that this group serves. */
+export function statisticsOf({ index, matcher, filter, budget }: Parts): Statistics {
+  const { documents, failures } = index.count();
+  const { text } = index;
+  let length = text?.totalLength ?? 0;
+  // While slots move, an index also has documents of another group.
+  const areAllServed = documents + failures === index.keys.size;
+  if (text !== null && !areAllServed)
+    length = matcher.matches({ kind: 'all' }).reduce((sum, id) => sum + text.lengths.get(id), 0);
+  const terms = termFilters(filter).map((one) =>
+    termLists(index, matcher, one, budget)
+      .map((list) => [list.text, areAllServed ? list.count : list.countServed()] as const)
+      .filter(([, count]) => count > 0),
+  );
+  return { documents, length, terms };
+}
+
+/**
+ * Computes the scores of matches, one part of the query at a time. Sums follow the order of the query, so
+ * a document has the same score wherever it is, down to the last bit.
+ */
+export class Scoring {
+  readonly #index: SearchIndex;
+  readonly #matcher: Matcher;
+  readonly #budget: Budget;
+  readonly #options: QueryOptions;
+  readonly #scorer: Scorer;
+  readonly #corpus: Corpus;
+  readonly #root: ScoreNode | null;
+
+  private constructor(parts: Parts, scorer: Scorer, statistics: Statistics) {
+    const { documents, length } = statistics;
+    this.#index = parts.index;
+    this.#matcher = parts.matcher;
+    this.#budget = parts.budget;
+    this.#options = parts.options;
+    this.#scorer = scorer;
+    this.#corpus = { documents, averageLength: length / (documents || 1) };
+    this.#root = scoreTree(parts.filter, statistics);
+  }
+
+  /** All of `documents` must match the filter. */
+  static scores(parts: Parts, documents: Int32Array): Float64Array {
+    const { index, options, budget } = parts;
+    const scorer = SCORERS[options.scorer];
+    budget.answer(documents.length, Float64Array.BYTES_PER_ELEMENT);
+    if (scorer === null) return Float64Array.from(documents, (id) => index.ownScore(id));
+    if (documents.length === 0 || (scorer.needsWords && index.text === null))
+      return new Float64Array(documents.length);
+    const statistics = options.statistics ?? statisticsOf(parts);
+    if (scorer.needsWords && statistics.length === 0) return new Float64Array(documents.length);
+    return new Scoring(parts, scorer, statistics).#final(documents);
+  }
+
+  #final(documents: Int32Array): Float64Array {
+    const index = this.#index;
+    const { scorer, tanhFactor } = this.#options;
+    const { divisor, takesBest } = this.#scorer;
+    if (this.#root === null) return new Float64Array(documents.length);
+    const scores = this.#scores(this.#root, documents);
+    const isPlain = index.schema.scoreField === null && index.schema.score === 1;
+    if (takesBest === true || (isPlain && scorer === 'BM25STD')) return scores;
+    for (let i = 0; i < documents.length; i++) {
+      const document = documents[i] as number;
+      const score = (scores[i] as number) * index.ownScore(document);
+      if (scorer === 'BM25STD.TANH') scores[i] = hyperbolicTangent(score / tanhFactor);
+      else if (divisor === undefined || score === 0) scores[i] = score;
+      else scores[i] = score / this.#divisor(document) / this.#spread(this.#root, document);
+    }
+    return scores;
+  }
+
+  #divisor(document: number): number {
+    const { text } = this.#index;
+    if (this.#scorer.divisor === 'one' || text === null) return 1;
+    const column = this.#scorer.divisor === 'length' ? text.lengths : text.highestFrequencies;
+    return column.get(document) || Number.POSITIVE_INFINITY;
+  }
+
+  /** How far apart the parts of the whole query stand. */
+  #spread(root: ScoreNode, document: number): number {
+    if (root.kind === 'optional') return root.part === null ? 1 : this.#spread(root.part, document);
+    if (root.kind !== 'and' && root.kind !== 'or') return 1;
+    const { filter } = root;
+    const all = this.#corpus.documents;
+    const keepsOrder = filter.kind !== 'and' || filter.isInOrder === true;
+    const parts = keepsOrder
+      ? root.parts
+      : root.parts.toSorted((a, b) => estimate(a, all) - estimate(b, all));
+    const hits = this.#matcher.hitsIn(document);
+    const positions = parts.flatMap((part) => {
+      const places = hits === null ? [] : hits.places(part.filter, root.kind === 'and');
+      return places === null ? [] : [hits?.positions(places) ?? []];
+    });
+    if (positions.length < 2) return 1;
+    return spread(positions.filter(({ length }) => length > 0)) || positions.length - 1;
+  }
+
+  /** All of `documents` match the node, unless it is a term, which gives 0 for the others. */
+  #scores(node: ScoreNode, documents: Int32Array): Float64Array {
+    const scores = new Float64Array(documents.length);
+    this.#budget.spendSteps(documents.length * SCORE_STEPS);
+    if (node.kind === 'term') this.#scoreTerm(node, documents, scores);
+    else if (node.kind === 'and')
+      for (const part of node.parts) this.#add(part, documents, documents, scores);
+    else if (node.kind === 'or')
+      for (const part of node.parts) this.#addIfMatched(part, documents, scores, true);
+    else if (node.kind === 'optional') {
+      if (node.part !== null) this.#addIfMatched(node.part, documents, scores, false);
+    } else if (node.kind === 'all' || (node.kind === 'range' && this.#scorer.countsRanges))
+      for (let i = 0; i < scores.length; i++) scores[i] = this.#term(1, 1, documents[i] as number);
+    if (node.weight !== 1)
+      for (let i = 0; i < scores.length; i++) scores[i] = (scores[i] as number) * node.weight;
+    return scores;
+  }
+
+  #addIfMatched(
+    node: ScoreNode,
+    documents: Int32Array,
+    into: Float64Array,
+    isUnion: boolean,
+  ): void {
+    if (node.kind === 'none') return;
+    const matching =
+      node.kind === 'term' ? documents : this.#matcher.narrow(node.filter, documents.slice());
+    this.#add(node, matching, documents, into, isUnion && this.#scorer.takesBest === true);
+  }
+
+  /** `some` are among `documents`, in the same order. */
+  #add(
+    node: ScoreNode,
+    some: Int32Array,
+    documents: Int32Array,
+    into: Float64Array,
+    takesBest = false,
+  ): void {
+    const scores = this.#scores(node, some);
+    for (let i = 0, place = 0; i < some.length; i++, place++) {
+      while (documents[place] !== some[i]) place++;
+      const old = into[place] as number;
+      into[place] = takesBest ? Math.max(old, scores[i] as number) : old + (scores[i] as number);
+    }
+  }
+
+  #term(rarity: number, frequency: number, document: number): number {
+    const { text, schema } = this.#index;
+    const length = text === null ? 0 : text.lengths.get(document);
+    return this.#scorer.term(this.#corpus, rarity, schema.hasFrequencies ? frequency : 1, length);
+  }
+
+  /** Of the terms that fit a pattern, the first that a document has counts. */
+  #scoreTerm({ filter, counts }: TermNode, documents: Int32Array, scores: Float64Array): void {
+    const known = new Map<string, number>(counts);
+    this.#budget.put(counts.length);
+    const rarityOf = (term: string): number =>
+      this.#scorer.rarity(this.#corpus, known.get(term) ?? 0);
+    if (filter.kind === 'text' && this.#scoresByRecords(filter, rarityOf, documents, scores))
+      return;
+    const places = placeScratch.take(this.#index.keys.lastId + 1);
+    for (let i = 0; i < documents.length; i++) places[documents[i] as number] = i + 1;
+    try {
+      for (const list of termLists(this.#index, this.#matcher, filter, this.#budget)) {
+        const rarity = rarityOf(list.text);
+        const found = list.read(documents);
+        for (let i = 0; i < found.count; i++) {
+          const document = found.documents[i] as number;
+          const place = places[document] as number;
+          if (place === 0) continue;
+          places[document] = 0;
+          scores[place - 1] = this.#term(rarity, found.frequencies?.[i] ?? 1, document);
+        }
+      }
+    } finally {
+      for (let i = 0; i < documents.length; i++) places[documents[i] as number] = 0;
+    }
+  }
+
+  /** Returns false if the posting lists are quicker. */
+  #scoresByRecords(
+    filter: TextFilter,
+    rarityOf: (term: string) => number,
+    documents: Int32Array,
+    scores: Float64Array,
+  ): boolean {
+    const { text, keys } = this.#index;
+    if (text === null) return false;
+    const terms = this.#matcher.termsOf(filter);
+    if (!prefersRecords(text, documents.length, keys.size, terms.count)) return false;
+    const { dictionary } = text.vocabulary;
+    const rarities: number[] = [];
+    for (let i = 0; i < documents.length; i++) {
+      const document = documents[i] as number;
+      const words = wordsOf(text, document, this.#budget);
+      const first = terms.firstIn(words);
+      if (first === null) continue;
+      const { rank, places } = first;
+      rarities[rank] ??= rarityOf(dictionary.text(terms.ids[rank] as number));
+      scores[i] = this.#term(rarities[rank], terms.frequency(words, rank, places), document);
+    }
+    return true;
+  }
+}

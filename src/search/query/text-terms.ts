@@ -1,0 +1,163 @@
+import type { Budget } from '../../budget/budget.ts';
+import { NONE } from '../tables/column.ts';
+import { retain } from '../tables/id-sets.ts';
+import { Scratch } from '../tables/scratch.ts';
+import { DocumentWords } from '../text/document-words.ts';
+import type { Occurrences } from '../text/posting-lists.ts';
+import { SHARED_BIT, type TextField, type TextIndex } from '../text/text-index.ts';
+import { STEM_MARK } from '../text/vocabulary.ts';
+import { fittingTerms } from './patterns.ts';
+import { isExact, type TextFilter } from './syntax.ts';
+
+/** Steps for a posting, for a word of a document's record, and for finding that record. */
+const POSTING_STEPS = 15;
+const WORD_STEPS = 10;
+const RECORD_STEPS = 300;
+
+/** By document: 1 while it is in a list that is being made. */
+const markScratch: Scratch = new Scratch();
+
+/** Whether the records of so many documents, of `all`, are quicker to read than so many postings. */
+export function prefersRecords(
+  index: TextIndex,
+  documents: number,
+  all: number,
+  postings: number,
+): boolean {
+  const perRecord = RECORD_STEPS + (WORD_STEPS * index.totalNumbers) / Math.max(all, 1);
+  return documents * perRecord < postings * POSTING_STEPS;
+}
+
+export function wordsOf(index: TextIndex, document: number, budget: Budget): DocumentWords {
+  const words = new DocumentWords(index, document);
+  budget.spendSteps(RECORD_STEPS + words.count * WORD_STEPS);
+  return words;
+}
+
+/** The documents with any of these terms, which are at most `most`. */
+export function documentsWith(all: readonly TextTerms[], most: number, lastId: number): Int32Array {
+  const [only] = all;
+  if (all.length === 1 && only?.ids.length === 1) {
+    const { documents, count } = only.occurrences(0);
+    return documents.slice(0, count);
+  }
+  const marks = markScratch.take(lastId + 1);
+  const found = new Int32Array(most + 1);
+  let filled = 0;
+  try {
+    for (const terms of all)
+      for (let rank = 0; rank < terms.ids.length; rank++) {
+        const { documents, count } = terms.occurrences(rank);
+        for (let i = 0; i < count; i++) {
+          const document = documents[i] as number;
+          found[filled] = document;
+          filled += 1 - (marks[document] as number);
+          marks[document] = 1;
+        }
+      }
+  } finally {
+    for (let i = 0; i < filled; i++) marks[found[i] as number] = 0;
+  }
+  return found.subarray(0, filled);
+}
+
+/**
+ * The terms of the index that a word or pattern of a query stands for. Their documents are found in their
+ * posting lists or, among few documents, in the records of those.
+ */
+export class TextTerms {
+  /** In the order of their texts. Each has documents. */
+  readonly ids: Int32Array;
+  /** The postings of all of them, in any field. */
+  readonly count: number;
+  readonly #index: TextIndex;
+  readonly #budget: Budget;
+  readonly #ranks: Map<number, number> = new Map();
+  /** By the number of a field. */
+  readonly #isInScope: readonly boolean[];
+  readonly #bits: number = 0;
+  /** The scope has only some of the fields that share a bit. */
+  readonly #needsRecords: boolean;
+  readonly #hasStems: boolean;
+
+  constructor(index: TextIndex, { pattern, scope }: TextFilter, budget: Budget) {
+    const { vocabulary, postings, fields } = index;
+    this.#index = index;
+    this.#budget = budget;
+    budget.look(fields.length * (scope?.length ?? 1));
+    this.#isInScope = fields.map(({ field }) => scope?.includes(field) ?? true);
+    for (const [i, { bit }] of fields.entries()) if (this.#isInScope[i]) this.#bits |= bit;
+    this.#needsRecords = new Set(this.#isInScope.slice(SHARED_BIT)).size > 1;
+    const fitting = isExact(pattern)
+      ? Int32Array.of(vocabulary.find(pattern.text))
+      : fittingTerms(vocabulary.dictionary, pattern, budget);
+    this.ids = retain(fitting, (id) => id !== NONE && this.#bits !== 0 && postings.count(id) > 0);
+    budget.put(this.ids.length);
+    for (const id of this.ids) this.#ranks.set(id, this.#ranks.size);
+    this.count = this.ids.reduce((sum, id) => sum + postings.count(id), 0);
+    this.#hasStems = this.ids.some((id) => vocabulary.dictionary.text(id).startsWith(STEM_MARK));
+  }
+
+  /** The documents of the term with this rank. */
+  occurrences(rank: number): Occurrences {
+    const id = this.ids[rank] as number;
+    this.#budget.spendSteps(this.#index.postings.count(id) * POSTING_STEPS);
+    const found = this.#index.postings.read(id, this.#bits);
+    if (!this.#needsRecords) return found;
+    const { documents, frequencies } = found;
+    let count = 0;
+    for (let i = 0; i < found.count; i++) {
+      documents[count] = documents[i] as number;
+      frequencies[count] = frequencies[i] as number;
+      if (this.placesIn(wordsOf(this.#index, documents[i] as number, this.#budget)).has(rank))
+        count++;
+    }
+    return { documents, frequencies, count };
+  }
+
+  /**
+   * By the rank of each term that the document has in the scope: its places among the document's words. As
+   * in Redis, those in other fields count too.
+   */
+  placesIn(document: DocumentWords): Map<number, number[]> {
+    const places = new Map<number, number[]>();
+    this.#budget.spendSteps(document.count * WORD_STEPS);
+    this.#collect(document.words, document.count, places);
+    if (this.#hasStems) this.#collect(document.stems, document.count, places);
+    for (const [rank, some] of places)
+      if (!some.some((place) => this.#isInScope[document.fields[place] as number]))
+        places.delete(rank);
+    return places;
+  }
+
+  /** Of the terms that the document has in the scope, the one with the lowest rank. */
+  firstIn(document: DocumentWords): { rank: number; places: number[] } | null {
+    let first: { rank: number; places: number[] } | null = null;
+    for (const [rank, places] of this.placesIn(document))
+      if (first === null || rank < first.rank) first = { rank, places };
+    return first;
+  }
+
+  /** The frequency of the term with this rank, which stands at these places. */
+  frequency(document: DocumentWords, rank: number, places: readonly number[]): number {
+    let sum = 0;
+    for (const place of places) {
+      const field = this.#index.fields[document.fields[place] as number] as TextField;
+      sum += document.words[place] === this.ids[rank] ? field.wordWeight : field.stemWeight;
+    }
+    return Math.min(sum, 2 ** 31 - 1);
+  }
+
+  #collect(terms: Int32Array, count: number, into: Map<number, number[]>): void {
+    const only = this.ids.length === 1 ? (this.ids[0] as number) : NONE;
+    for (let place = 0; place < count; place++) {
+      const term = terms[place] as number;
+      if (only !== NONE && term !== only) continue;
+      const rank = this.#ranks.get(term);
+      if (rank === undefined) continue;
+      const places = into.get(rank);
+      if (places === undefined) into.set(rank, [place]);
+      else places.push(place);
+    }
+  }
+}

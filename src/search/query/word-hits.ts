@@ -1,0 +1,97 @@
+import type { Budget } from '../../budget/budget.ts';
+import type { DocumentWords } from '../text/document-words.ts';
+import { isWithin } from './proximity.ts';
+import type { Filter, Intersection, TextFilter } from './syntax.ts';
+import type { TextTerms } from './text-terms.ts';
+
+const STEPS_PER_PLACE = 20;
+const NO_PLACES: readonly number[] = [];
+
+interface Conditions {
+  termsOf(filter: TextFilter): TextTerms;
+  narrow(filter: Filter, documents: Int32Array): Int32Array;
+}
+
+/** Finds the words of one document by which it matches a filter. */
+export class WordHits {
+  readonly words: DocumentWords;
+  readonly #document: number;
+  readonly #conditions: Conditions;
+  readonly #budget: Budget;
+
+  constructor(conditions: Conditions, budget: Budget, document: number, words: DocumentWords) {
+    this.words = words;
+    this.#document = document;
+    this.#conditions = conditions;
+    this.#budget = budget;
+  }
+
+  /**
+   * Their places among the document's words, ascending. Null: it does not match. `isMatch`: it is known to.
+   * Of the terms that fit a pattern, only the first counts, as in Redis.
+   */
+  places(filter: Filter, isMatch: boolean): readonly number[] | null {
+    switch (filter.kind) {
+      case 'text':
+        return this.#conditions.termsOf(filter).firstIn(this.words)?.places ?? null;
+      case 'or': {
+        const lists = filter.parts.flatMap((part) => {
+          const places = this.places(part, false);
+          return places === null ? [] : [places];
+        });
+        return lists.length === 0 ? null : this.#merged(lists);
+      }
+      case 'and': {
+        const lists = this.#placesOfParts(filter, isMatch);
+        return lists !== null && (isMatch || this.#isNear(filter, lists))
+          ? this.#merged(lists)
+          : null;
+      }
+      case 'optional':
+        return this.places(filter.part, false) ?? NO_PLACES;
+      case 'not':
+        return isMatch || this.places(filter.part, false) === null ? NO_PLACES : null;
+      default:
+        return isMatch || this.#conditions.narrow(filter, Int32Array.of(this.#document)).length > 0
+          ? NO_PLACES
+          : null;
+    }
+  }
+
+  /** For a document that matches all parts: whether their words stand near enough. */
+  keepsSlop(filter: Intersection): boolean {
+    return this.#isNear(filter, this.#placesOfParts(filter, true) ?? []);
+  }
+
+  positions(places: readonly number[]): number[] {
+    return places.map((place) => this.words.positions[place] as number);
+  }
+
+  #placesOfParts({ parts }: Intersection, isMatch: boolean): (readonly number[])[] | null {
+    const lists: (readonly number[])[] = [];
+    for (const part of parts) {
+      const places = this.places(part, isMatch);
+      if (places === null) return null;
+      if (places.length > 0) lists.push(places);
+    }
+    return lists;
+  }
+
+  #isNear({ slop, isInOrder = false }: Intersection, lists: (readonly number[])[]): boolean {
+    if (slop === undefined) return true;
+    for (const { length } of lists)
+      this.#budget.spendSteps(length * lists.length * STEPS_PER_PLACE);
+    const positions = lists.map((places) => this.positions(places));
+    return isWithin(positions, slop, isInOrder);
+  }
+
+  #merged(lists: readonly (readonly number[])[]): readonly number[] {
+    if (lists.length < 2) return lists[0] ?? NO_PLACES;
+    const all = new Set<number>();
+    for (const list of lists) {
+      this.#budget.sort(list.length);
+      for (const place of list) all.add(place);
+    }
+    return [...all].sort((a, b) => a - b);
+  }
+}
