@@ -55,7 +55,7 @@ PROGRAM_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen exa
 PREVIOUS = $(CURDIR)/tmp/balsa-$(shell git rev-parse --short --verify '$(FROM)^{commit}')
 
 .PHONY: help cluster cluster-clean build lint test bench bench-against bench-check swarm swarm-cover sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-cross jepsen-regions jepsen-matrix
-.PHONY: soak compile test-costs check-release conformance-json damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
+.PHONY: soak compile test-costs check-release conformance-json conformance-search damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
 
 help:  ## prints this
 	@echo 'make TARGET [NAME=value ...]'
@@ -167,6 +167,9 @@ conformance: build  ## random commands here and in redis-server (SEED= COMMANDS=
 
 conformance-json: build  ## random JSON commands here and in valkey-json (MODULE=libjson.so SEED= COMMANDS=200000)
 	@SEED=$(or $(SEED),$(DRAWN)) node dist/test/conformance/json/main.js
+
+conformance-search: build  ## random searches and aggregations here and in RediSearch (MODULE=redisearch.so SEED= COMMANDS=20000)
+	@SEED=$(or $(SEED),$(DRAWN)) node dist/test/conformance/search/main.js
 
 # Builds the commit FROM, and prints where.
 previous:

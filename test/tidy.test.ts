@@ -158,6 +158,7 @@ const ENTRY_POINTS: readonly string[] = [
   'test/sim/swarm/covering/main.ts',
   'test/sim/swarm/main.ts',
   'test/conformance/json/main.ts',
+  'test/conformance/search/main.ts',
   'test/jepsen/matrix.ts',
   'test/jepsen/planted/applied-twice.ts',
   'test/jepsen/planted/dead-client.ts',

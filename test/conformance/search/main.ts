@@ -1,0 +1,66 @@
+/**
+ * Random searches in balsa and in Redis 8 with RediSearch. Their replies must agree, but for the differences in
+ * `differences.ts`. MODULE=path of the module, COMMANDS=n, SEED=n.
+ */
+import { Prng } from '../../../src/base/prng.ts';
+import { RedisServer } from '../../commands/redis-server.ts';
+import { RealCluster } from '../../support/real-cluster.ts';
+import { redis8 } from '../../support/redis-8.ts';
+import { SEED } from '../../support/seed.ts';
+import { dataset, INDEX } from './dataset.ts';
+import { firstDifference, reasonFor } from './differences.ts';
+import { randomOptions, randomQuery } from './queries.ts';
+
+const COMMANDS = Number(process.env['COMMANDS'] ?? 20_000);
+const MODULE = process.env['MODULE'];
+const COMMANDS_PER_DATASET = 2000;
+const SHOWN_FAILURES = Number(process.env['SHOWN'] ?? 20);
+if (MODULE === undefined) throw new Error('Set MODULE to the path of a build of RediSearch');
+
+const random = new Prng(SEED, 1);
+const cluster = await RealCluster.start(1, ['--raft.log-fsync', 'no']);
+const balsa = await RedisServer.to((await cluster.leader()).port);
+const redis = await RedisServer.start(redis8(), ['--loadmodule', MODULE]);
+const counts = new Map<string, number>();
+const both = (commands: string[][]) => Promise.all([balsa.batch(commands), redis.batch(commands)]);
+
+/** Returns whether the difference is to be shown. */
+function count(verdict: string): boolean {
+  counts.set(verdict, (counts.get(verdict) ?? 0) + 1);
+  return verdict.startsWith('UNEXPLAINED') && counts.get(verdict) <= SHOWN_FAILURES;
+}
+
+function shown(reply, key: string | undefined): string {
+  const at = Array.isArray(reply) ? reply.indexOf(key) : -1;
+  const hit = at === -1 ? 'absent' : `at ${(at - 1) / 3}: ${JSON.stringify(reply.slice(at + 1, at + 3))}`;
+  return Array.isArray(reply) ? `${reply[0]} matches, ${key} ${hit}` : JSON.stringify(reply);
+}
+
+async function search(): Promise<void> {
+  const { text, options } = randomQuery(random);
+  const words = ['FT.SEARCH', INDEX, text, ...options, ...randomOptions(random)];
+  const [[ours], [theirs]] = await both([words]);
+  const difference = firstDifference(words, ours, theirs);
+  if (difference === null) {
+    count(Array.isArray(ours) ? `searches agree, with${ours[0] ? '' : 'out'} matches` : 'both refuse');
+    return;
+  }
+  const { aspect, key } = difference;
+  if (!count(reasonFor(aspect, words, ours, theirs) ?? `UNEXPLAINED ${aspect}`)) return;
+  console.log(`${aspect}: ${words.slice(2).join(' ')}\n  balsa ${shown(ours, key)}\n  Redis ${shown(theirs, key)}`);
+}
+
+try {
+  for (let done = 0; done < COMMANDS; done++) {
+    if (done % COMMANDS_PER_DATASET === 0)
+      await both([['FLUSHALL'], ...dataset(random, 30 + random.below(300))]);
+    await search();
+  }
+} finally {
+  redis.stop();
+  balsa.stop();
+  await cluster.stop();
+}
+for (const [verdict, number] of [...counts].sort((a, b) => b[1] - a[1]))
+  console.log(`${String(number).padStart(8)}  ${verdict}`);
+process.exitCode = Number([...counts.keys()].some((verdict) => verdict.startsWith('UNEXPLAINED')));
