@@ -97,7 +97,7 @@ $(TOOLS): tools/package-lock.json
 	@echo 'Installing the compiler and the bundler'
 	@node tools/build.js tools
 
-$(COMPILED): $(TOOLS) $(call sources,src raftlog examples) $(wildcard console/. console/*.ts*)
+$(COMPILED): $(TOOLS) $(call sources,src raftlog examples) $(wildcard console/. console/*/. console/*.ts* console/*/*.ts*)
 	@node tools/build.js sources
 	@touch $@
 

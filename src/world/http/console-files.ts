@@ -39,7 +39,9 @@ async function readAll(): Promise<ReadonlyMap<string, ConsoleFile>> {
   const inPackage = (name: string, file: string): string =>
     path.join(path.dirname(resolve(`${name}/package.json`)), file);
   const compiled = path.join(ROOT, 'dist/console');
-  const modules = (await readdir(compiled)).filter((name) => name.endsWith('.js'));
+  const modules = (await readdir(compiled, { recursive: true }))
+    .filter((name) => name.endsWith('.js'))
+    .map((name) => name.replaceAll(path.sep, '/'));
   const places = new Map([
     ['/', path.join(ROOT, 'console/index.html')],
     ['/console/style.css', path.join(ROOT, 'console/style.css')],
