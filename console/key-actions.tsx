@@ -3,7 +3,8 @@ import { useState } from 'preact/hooks';
 import type { ElementView, KeyType } from '../src/status/api-data-types.ts';
 import { type Action, Field } from './actions.tsx';
 import { post } from './api.ts';
-import { indented, preview, ValueField } from './value-text.tsx';
+import { preview, ValueField } from './value-text.tsx';
+import { indented } from './values/json.ts';
 
 /** What a type's elements, and their two parts, are called. */
 export const TYPES: Readonly<Record<KeyType, { element: string; name: string; value: string }>> = {

@@ -15,7 +15,16 @@ import {
   updateElement,
 } from './key-actions.tsx';
 import { type Column, Pager, Table } from './table.tsx';
-import { indented, plainText, preview, ValueText } from './value-text.tsx';
+import { preview, ValueText } from './value-text.tsx';
+import {
+  containsJson,
+  ElementText,
+  FieldList,
+  type Formatting,
+  JsonSwitch,
+} from './values/element-text.tsx';
+import { plainText } from './values/escapes.ts';
+import { formattedDocument, formattedJson } from './values/json.ts';
 
 /** What a cursor means, for the types in which one can go to a position. */
 const POSITIONS: Readonly<Record<string, string>> = {
@@ -86,12 +95,7 @@ export function KeyValue({ db, name, loaded, close }: KeyValueProps): VNode {
       <p class="outcome" role="status">
         {outcome}
       </p>
-      {page?.type === 'string' && <StringPage page={page} />}
-      {page?.type === 'ReJSON-RL' && <DocumentPage page={page} />}
-      {page !== null && !isText(page.type) && (
-        <Elements key={cursors.length} db={db} page={page} ask={setAction} />
-      )}
-      {page !== null && <Pages page={page} cursors={cursors} go={go} />}
+      {page !== null && <Value db={db} page={page} ask={setAction} cursors={cursors} go={go} />}
       {action !== null && <Confirm action={action} closed={closed} />}
     </section>
   );
@@ -141,9 +145,32 @@ function Summary({ db, page, ask }: PageProps): VNode {
   );
 }
 
-function StringPage({ page }: { readonly page: ValuePage }): VNode {
+interface ValueProps extends PageProps {
+  readonly cursors: string[];
+  readonly go: (to: string[]) => void;
+}
+
+function Value({ cursors, go, ...props }: ValueProps): VNode {
+  const [formatsJson, setFormatsJson] = useState(true);
+  const { page } = props;
+  const hasJson = page.type === 'ReJSON-RL' || containsJson(page.items);
+  const shown = { ...props, formatsJson };
+  return (
+    <Fragment>
+      <div class="options">
+        {hasJson && <JsonSwitch formatsJson={formatsJson} change={setFormatsJson} />}
+      </div>
+      {page.type === 'string' && <StringPage {...shown} />}
+      {page.type === 'ReJSON-RL' && <DocumentPage {...shown} />}
+      {!isText(page.type) && <Elements key={cursors.length} {...shown} />}
+      <Pages page={page} cursors={cursors} go={go} />
+    </Fragment>
+  );
+}
+
+function StringPage({ page, formatsJson }: PageProps & Formatting): VNode {
   const { name = '0', value = '' } = page.items[0] ?? {};
-  const plain = plainText(value);
+  const plain = (formatsJson ? formattedJson(value) : null) ?? plainText(value);
   const notes = [
     plain === null && 'Shown with escapes.',
     !isWholeString(page) &&
@@ -159,9 +186,9 @@ function StringPage({ page }: { readonly page: ValuePage }): VNode {
   );
 }
 
-function DocumentPage({ page }: { readonly page: ValuePage }): VNode {
+function DocumentPage({ page, formatsJson }: PageProps & Formatting): VNode {
   const { value = '', valueOmitted = 0 } = page.items[0] ?? {};
-  const plain = plainText(indented(value));
+  const plain = formatsJson ? formattedDocument(value) : plainText(value);
   return (
     <Fragment>
       <pre class="scroll">{plain ?? value}</pre>
@@ -176,7 +203,12 @@ function DocumentPage({ page }: { readonly page: ValuePage }): VNode {
   );
 }
 
-function Elements({ db, page: { key, type, items }, ask }: PageProps): VNode {
+function Elements({
+  db,
+  page: { key, type, items },
+  ask,
+  formatsJson,
+}: PageProps & Formatting): VNode {
   const ref = { db, key, type };
   const actions = (row: ElementView): VNode | null => {
     const button = (label: string, action: Action): VNode => (
@@ -201,11 +233,18 @@ function Elements({ db, page: { key, type, items }, ask }: PageProps): VNode {
   const columns: Column<ElementView>[] = [
     {
       title: TYPES[type].name,
-      cell: (row) => <ValueText text={row.name} omitted={row.nameOmitted} />,
+      cell: (row) => (
+        <ElementText text={row.name} omitted={row.nameOmitted} formatsJson={formatsJson} />
+      ),
     },
     {
       title: TYPES[type].value,
-      cell: (row) => <ValueText text={row.value} omitted={row.valueOmitted} />,
+      cell: (row) =>
+        row.fields ? (
+          <FieldList fields={row.fields} formatsJson={formatsJson} />
+        ) : (
+          <ElementText text={row.value} omitted={row.valueOmitted} formatsJson={formatsJson} />
+        ),
     },
     {
       title: items.some(({ ttl }) => ttl) ? 'TTL' : '',

@@ -1,44 +1,10 @@
 import { Fragment, h, type VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { bytes } from './format.ts';
+import { escapedText, plainText } from './values/escapes.ts';
 
-const PLAIN: Readonly<Record<string, string>> = { '\\': '\\', n: '\n', t: '\t' };
 /** Characters of a value that a row shows until it is expanded. */
 const PREVIEW = 240;
-
-/** The API's text without its escapes; null if it needs them. A text area would change a carriage return. */
-export function plainText(escaped: string): string | null {
-  let isPlain = true;
-  const text = escaped.replace(/\\(.?)/gs, (_, letter: string) => {
-    isPlain &&= letter in PLAIN;
-    return PLAIN[letter] ?? '';
-  });
-  return isPlain ? text : null;
-}
-
-const escapedText = (plain: string): string =>
-  plain.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('\t', '\\t');
-
-/** A string, perhaps cut short; an empty object or array; or punctuation. */
-const JSON_TOKEN = /"(?:[^"\\]|\\.)*"?|\{\}|\[\]|[{}[\],:]/g;
-/** A longer text might not fit into the request that saves it. */
-const MAX_INDENTED = 128 * 1024;
-
-/** Compact JSON on several lines, if it is plain text. `JSON.parse` would round 64-bit integers. */
-export function indented(escaped: string): string {
-  let depth = 0;
-  const newLine = (change: number): string => {
-    depth += change;
-    return `\n${'  '.repeat(depth)}`;
-  };
-  const text = plainText(escaped)?.replace(JSON_TOKEN, (token) => {
-    if (token === '{' || token === '[') return token + newLine(1);
-    if (token === '}' || token === ']') return newLine(-1) + token;
-    if (token === ',') return token + newLine(0);
-    return token === ':' ? ': ' : token;
-  });
-  return text === undefined || text.length > MAX_INDENTED ? escaped : escapedText(text);
-}
 
 export function preview(text: string): string {
   return text.length > PREVIEW ? `${text.slice(0, PREVIEW)}…` : text || '""';

@@ -52,6 +52,8 @@ export interface ElementView {
   readonly valueOmitted: number;
   /** Milliseconds left, for a field that expires. */
   readonly ttl?: number;
+  /** A stream's entry has its fields here too, one by one. They are absent if some are left out. */
+  readonly fields?: readonly ElementView[];
 }
 
 export interface ValuePage extends KeyView {

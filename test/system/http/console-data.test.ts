@@ -1,3 +1,4 @@
+import type { Locator } from 'playwright-core';
 import t from 'tap';
 import type { RealNode } from '../../support/real-cluster.ts';
 import { logIn, MARKUP, NEEDS_BROWSER, open, openConsole, see } from './browser.ts';
@@ -118,6 +119,41 @@ t.test('the console shows and edits data', NEEDS_BROWSER, async (t) => {
     t.same(await page.locator('nav a').allTextContents(), ['Keys', 'Prompt']);
     await open(page, 'Prompt');
     t.notMatch(await page.getByRole('log').innerText(), 'MULTI');
+  });
+  t.same(faults, []);
+});
+
+t.test('the console has views for developers', NEEDS_BROWSER, async (t) => {
+  const cluster = await webCluster(t);
+  const leader = await cluster.leader();
+  const [home] = (await cluster.followers()) as [RealNode];
+  const { page, faults } = await openConsole(t, home);
+  const button = (name: string): Locator => page.getByRole('button', { name, exact: true });
+  const press = (name: string): Promise<void> => button(name).last().press('Enter');
+  const find = async (key: string): Promise<void> => {
+    await page.getByLabel('Pattern').fill(key);
+    await page.keyboard.press('Enter');
+    await press(key);
+  };
+  await logIn(page, '', PASSWORD);
+
+  await t.test('JSON in a value is formatted, and the stored text is a switch away', async (t) => {
+    const json = `{"id":9007199254740993, "2":"${MARKUP}","1":1.10}`;
+    const formatted = `{\n  "id": 9007199254740993,\n  "2": "${MARKUP}",\n  "1": 1.10\n}`;
+    await leader.call('SET', 'in-string', json);
+    await leader.call('HSET', 'in-hash', 'data', json, 'note', '[no JSON]');
+    await leader.call('RPUSH', 'in-list', json);
+    await leader.call('XADD', 'in-stream', '1-1', 'event', 'paid', 'data', json);
+    await open(page, 'Keys');
+    for (const key of ['in-string', 'in-hash', 'in-list', 'in-stream']) {
+      await find(key);
+      await see(page, `json-${key}`, '"id": 9007199254740993');
+      t.match(await page.locator('.detail').innerText(), formatted);
+      t.equal(await page.locator('main img').count(), 0);
+      await page.getByLabel('Format JSON').press('Space');
+      await page.getByText(json).waitFor();
+      await press('Close');
+    }
   });
   t.same(faults, []);
 });

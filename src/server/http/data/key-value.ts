@@ -34,6 +34,11 @@ function element(name: Excerpt | number, value: Excerpt): ElementView {
   };
 }
 
+/** Returns the names and values of a flat array. */
+function fieldsIn(reply: Excerpt): ElementView[] {
+  return pairsIn(reply).map(([name, value]) => element(name, value));
+}
+
 function entry({ items: [id = NIL, fields = NIL] }: Excerpt): ElementView {
   const word = ({ text, omitted }: Excerpt): string =>
     `"${escaped(text).replaceAll('"', '\\"')}"${omitted > 0 ? '…' : ''}`;
@@ -41,7 +46,8 @@ function entry({ items: [id = NIL, fields = NIL] }: Excerpt): ElementView {
     .map((pair) => pair.map(word).join(' '))
     .join('\n');
   const valueOmitted = fields.items.reduce((sum, { omitted }) => sum + omitted, fields.omitted);
-  return { name: id.text, value, nameOmitted: 0, valueOmitted };
+  const view = { name: id.text, value, nameOmitted: 0, valueOmitted };
+  return fields.omitted > 0 ? view : { ...view, fields: fieldsIn(fields) };
 }
 
 /** `found` has one element too many if another page follows. */
