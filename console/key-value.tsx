@@ -25,6 +25,7 @@ import {
 } from './values/element-text.tsx';
 import { plainText } from './values/escapes.ts';
 import { formattedDocument, formattedJson } from './values/json.ts';
+import { StreamGroups } from './values/stream-groups.tsx';
 
 /** What a cursor means, for the types in which one can go to a position. */
 const POSITIONS: Readonly<Record<string, string>> = {
@@ -152,18 +153,43 @@ interface ValueProps extends PageProps {
 
 function Value({ cursors, go, ...props }: ValueProps): VNode {
   const [formatsJson, setFormatsJson] = useState(true);
-  const { page } = props;
-  const hasJson = page.type === 'ReJSON-RL' || containsJson(page.items);
+  const [showsGroups, setShowsGroups] = useState(false);
+  const entriesButton = useRef<HTMLButtonElement>(null);
+  const { db, page } = props;
+  const isStream = page.type === 'stream';
+  const isInGroups = isStream && showsGroups;
+  const hasJson = !isInGroups && (page.type === 'ReJSON-RL' || containsJson(page.items));
   const shown = { ...props, formatsJson };
+  const showEntry = (id: string): void => {
+    setShowsGroups(false);
+    go([...cursors, id]);
+    entriesButton.current?.focus();
+  };
   return (
     <Fragment>
       <div class="options">
+        {isStream && (
+          <Fragment>
+            <button
+              type="button"
+              ref={entriesButton}
+              aria-pressed={!showsGroups}
+              onClick={() => setShowsGroups(false)}
+            >
+              Entries
+            </button>
+            <button type="button" aria-pressed={showsGroups} onClick={() => setShowsGroups(true)}>
+              Consumer groups
+            </button>
+          </Fragment>
+        )}
         {hasJson && <JsonSwitch formatsJson={formatsJson} change={setFormatsJson} />}
       </div>
       {page.type === 'string' && <StringPage {...shown} />}
       {page.type === 'ReJSON-RL' && <DocumentPage {...shown} />}
-      {!isText(page.type) && <Elements key={cursors.length} {...shown} />}
-      <Pages page={page} cursors={cursors} go={go} />
+      {isInGroups && <StreamGroups stream={{ db, key: page.key }} showEntry={showEntry} />}
+      {!isInGroups && !isText(page.type) && <Elements key={cursors.length} {...shown} />}
+      {!isInGroups && <Pages page={page} cursors={cursors} go={go} />}
     </Fragment>
   );
 }

@@ -1,5 +1,6 @@
 import { type ComponentChildren, h, type VNode } from 'preact';
 import { NO_VALUE } from './format.ts';
+import { preview } from './value-text.tsx';
 
 export interface Column<T> {
   readonly title: string;
@@ -44,6 +45,21 @@ export function Table<T>({ label, columns, rows, keyOf }: TableProps<T>): VNode 
         ))}
       </tbody>
     </table>
+  );
+}
+
+interface RowButtonProps {
+  readonly text: string;
+  readonly isCurrent?: boolean;
+  readonly open: () => void;
+}
+
+/** The name in a row, which opens what the row stands for. */
+export function RowButton({ text, isCurrent, open }: RowButtonProps): VNode {
+  return (
+    <button type="button" class="link row" aria-current={isCurrent} onClick={open}>
+      <code class="value">{preview(text)}</code>
+    </button>
   );
 }
 

@@ -63,6 +63,37 @@ export interface ValuePage extends KeyView {
   readonly cursor: string | null;
 }
 
+export interface ConsumerGroupView {
+  readonly name: string;
+  readonly consumers: number;
+  readonly pending: number;
+  readonly lastDeliveredId: string;
+  /** Entries that are not delivered yet. It is null if deletions have made that number unknown. */
+  readonly lag: number | null;
+}
+
+export interface ConsumerView {
+  readonly name: string;
+  readonly pending: number;
+  /** Milliseconds since its last attempt to read or claim. */
+  readonly idle: number;
+}
+
+/** An entry that was delivered and is not acknowledged. */
+export interface PendingView {
+  readonly id: string;
+  readonly consumer: string;
+  /** Milliseconds since its last delivery. */
+  readonly idle: number;
+  readonly deliveries: number;
+}
+
+export interface PendingPage {
+  readonly items: readonly PendingView[];
+  /** The next page starts here. It is null on the last page. */
+  readonly cursor: string | null;
+}
+
 export interface PromptView {
   /** One for each line, as redis-cli prints it. */
   readonly replies: readonly { readonly text: string; readonly isError: boolean }[];

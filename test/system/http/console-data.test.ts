@@ -155,5 +155,46 @@ t.test('the console has views for developers', NEEDS_BROWSER, async (t) => {
       await press('Close');
     }
   });
+
+  await t.test("a stream's groups lead to consumers, pending entries and the entry", async (t) => {
+    const fill = "for i=1,130 do redis.call('xadd',KEYS[1],i..'-0','order','no '..i) end";
+    await leader.call('EVAL', fill, '1', 'orders');
+    for (const group of ['audit', 'billing'])
+      await leader.call('XGROUP', 'CREATE', 'orders', group, '0');
+    for (const [name, count] of [
+      ['worker', '110'],
+      [MARKUP, '2'],
+    ])
+      await leader.call(
+        'XREADGROUP',
+        'GROUP',
+        'billing',
+        name,
+        'COUNT',
+        count,
+        'STREAMS',
+        'orders',
+        '>',
+      );
+    const rows = (name: string): Locator => page.getByRole('table', { name }).locator('tbody tr');
+    await find('orders');
+    await press('Consumer groups');
+    await page.getByText('The group has no consumers').waitFor();
+    t.match(await rows('Groups').last().innerText(), /^billing\s+2\s+112\s+18\s+112-0/);
+    await press('billing');
+    await button('100-0').waitFor();
+    await press('Next');
+    await button('101-0').waitFor();
+    t.equal(await rows('Pending entries').count(), 12);
+    await press(MARKUP);
+    await rows(`Pending entries of ${MARKUP}`).first().waitFor();
+    await see(page, 'stream-groups', '111-0');
+    t.equal(await rows('Pending entries').count(), 2);
+    await leader.call('XACK', 'orders', 'billing', '112-0');
+    await button('112-0').waitFor({ state: 'detached' });
+    await press('111-0');
+    await rows('Elements').first().getByText('no 111').waitFor();
+    t.equal(await page.locator('main img').count(), 0);
+  });
   t.same(faults, []);
 });

@@ -37,6 +37,12 @@ export function pairsIn({ items }: Excerpt): (readonly [Excerpt, Excerpt])[] {
   return items.flatMap((item, i) => (i % 2 === 0 ? [[item, items[i + 1] ?? NIL] as const] : []));
 }
 
+/** Returns a look-up by name in a flat array of names and values. It gives nil for a missing name. */
+export function lookupIn(reply: Excerpt): (name: string) => Excerpt {
+  const values = new Map(pairsIn(reply).map(([name, value]) => [name.text, value]));
+  return (name) => values.get(name) ?? NIL;
+}
+
 /** A request's parameters, and the steps that its dialogue is made of. */
 export class DataRequest {
   readonly server: HttpHost;

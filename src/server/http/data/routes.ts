@@ -7,6 +7,7 @@ import { EDITS } from './key-edits.ts';
 import { biggestKeys, scanKeys } from './key-list.ts';
 import { readKey } from './key-value.ts';
 import { runPrompt } from './prompt.ts';
+import { listConsumerGroups, listConsumers, listPending } from './stream-groups.ts';
 import { UserConnection } from './user-connection.ts';
 import { listUsers } from './users.ts';
 
@@ -46,6 +47,9 @@ export function dataRoutes(server: HttpHost): [string, Route][] {
     ['keys/scan', route(filters, scanKeys)],
     ['keys/biggest', route(filters, biggestKeys)],
     ['keys/read', route(['db', 'key', 'cursor'], readKey)],
+    ['keys/groups', route(['db', 'key'], listConsumerGroups)],
+    ['keys/consumers', route(['db', 'key', 'name'], listConsumers)],
+    ['keys/pending', route(['db', 'key', 'name', 'consumer', 'cursor'], listPending)],
     ...EDITS.map(([name, takes, edit]): [string, Route] => [
       `keys/${name}`,
       route(['db', 'key', ...takes], edit),
