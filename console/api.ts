@@ -6,7 +6,7 @@ const TOKEN = 'balsa-token';
 const READ_TIMEOUT = 4000;
 const ACTION_TIMEOUT = 15_000;
 /** They use POST, and change no data. */
-const READS = /^(session|keys\/(scan|biggest|read|groups|consumers|pending))$/;
+const READS = /^(session|keys\/(scan|biggest|prefixes|read|groups|consumers|pending))$/;
 
 /** `status` 0: the node has not answered. */
 export class ApiError extends Error {

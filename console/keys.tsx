@@ -1,70 +1,54 @@
 import { Fragment, h, type VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { KeyView } from '../src/status/api-data-types.ts';
+import type { KeyView, PrefixView } from '../src/status/api-data-types.ts';
 import { Confirm, fieldsOf } from './actions.tsx';
 import { bytes, count, NO_VALUE, percent, plural, timeLeft } from './format.ts';
 import { createKey, TypeBadge, typeOptions } from './key-actions.tsx';
 import { type Filter, type KeyScan, PAGE_KEYS, useKeyScan } from './key-scan.ts';
 import { KeyValue } from './key-value.tsx';
-import { type Column, Pager, Table } from './table.tsx';
-import { preview } from './value-text.tsx';
+import { keysIn, prefixesOf, rowsOf } from './prefixes/levels.ts';
+import { Trail } from './prefixes/trail.tsx';
+import { type Column, Pager, RowButton, Table } from './table.tsx';
 
-const ALL_KEYS: Filter = { db: '0', pattern: '', type: '', order: 'scan' };
+const ALL_KEYS: Filter = {
+  db: '0',
+  pattern: '',
+  type: '',
+  order: 'prefixes',
+  separator: ':',
+  trail: [],
+};
+
+/** A search begins at the level that its pattern names. */
+function filterOf(fields: Partial<Filter>): Filter {
+  const filter = { ...ALL_KEYS, ...fields };
+  return { ...filter, trail: prefixesOf(filter.pattern, filter.separator) };
+}
 
 export function Keys(): VNode {
-  const [search, setSearch] = useState({ filter: ALL_KEYS, number: 0 });
+  const [search, setSearch] = useState({ filter: ALL_KEYS, number: 0, takesFocus: false });
   const [chosen, choose] = useState<string | null>(null);
   const [isCreating, setCreating] = useState(false);
-  const start = (filter: Filter, key: string | null): void => {
-    setSearch({ filter, number: search.number + 1 });
+  const start = (filter: Filter, key: string | null, takesFocus = false): void => {
+    setSearch({ filter, number: search.number + 1, takesFocus });
     choose(key);
   };
-  const submit = (event: Event): void =>
-    (event.currentTarget as HTMLInputElement).form?.requestSubmit();
   const { filter } = search;
   return (
     <Fragment>
-      <form
-        class="toolbar filters"
-        onSubmit={(event) => start({ ...ALL_KEYS, ...fieldsOf(event) }, null)}
-      >
-        <h1>Keys</h1>
-        <label class="pattern">
-          Pattern
-          <input
-            type="search"
-            name="pattern"
-            placeholder="user:* or a whole name"
-            spellcheck={false}
-            autocapitalize="off"
-          />
-        </label>
-        <label>
-          Database
-          <input type="number" name="db" min={0} defaultValue="0" required onChange={submit} />
-        </label>
-        <label>
-          Type
-          <select name="type" onChange={submit}>
-            <option value="">all</option>
-            {typeOptions()}
-          </select>
-        </label>
-        <label>
-          Show
-          <select name="order" onChange={submit}>
-            <option value="scan">All keys</option>
-            <option value="biggest">Biggest keys</option>
-          </select>
-        </label>
-        <button type="submit" class="primary">
-          Search
-        </button>
-        <button type="button" onClick={() => setCreating(true)}>
-          New key
-        </button>
-      </form>
-      <Results key={search.number} filter={filter} chosen={chosen} choose={choose} />
+      <Filters
+        filter={filter}
+        start={(next) => start(next, null)}
+        create={() => setCreating(true)}
+      />
+      <Results
+        key={search.number}
+        filter={filter}
+        chosen={chosen}
+        choose={choose}
+        takesFocus={search.takesFocus}
+        go={(trail) => start({ ...filter, trail }, null, true)}
+      />
       {isCreating && (
         <Confirm
           action={createKey(filter.db, (key) => start(filter, key))}
@@ -75,50 +59,115 @@ export function Keys(): VNode {
   );
 }
 
+interface FiltersProps {
+  readonly filter: Filter;
+  readonly start: (filter: Filter) => void;
+  readonly create: () => void;
+}
+
+function Filters({ filter, start, create }: FiltersProps): VNode {
+  const submit = (event: Event): void =>
+    (event.currentTarget as HTMLInputElement).form?.requestSubmit();
+  return (
+    <form class="toolbar filters" onSubmit={(event) => start(filterOf(fieldsOf(event)))}>
+      <h1>Keys</h1>
+      <label class="pattern">
+        Pattern
+        <input
+          type="search"
+          name="pattern"
+          placeholder="user:* or a whole name"
+          spellcheck={false}
+          autocapitalize="off"
+        />
+      </label>
+      <label>
+        Database
+        <input type="number" name="db" min={0} defaultValue="0" required onChange={submit} />
+      </label>
+      <label>
+        Type
+        <select name="type" onChange={submit}>
+          <option value="">all</option>
+          {typeOptions()}
+        </select>
+      </label>
+      <label>
+        Show
+        <select name="order" onChange={submit}>
+          <option value="prefixes">By prefix</option>
+          <option value="scan">All keys</option>
+          <option value="biggest">Biggest keys</option>
+        </select>
+      </label>
+      {filter.order === 'prefixes' && (
+        <label>
+          Separator
+          <input name="separator" defaultValue=":" required spellcheck={false} />
+        </label>
+      )}
+      <button type="submit" class="primary">
+        Search
+      </button>
+      <button type="button" onClick={create}>
+        New key
+      </button>
+    </form>
+  );
+}
+
 interface ResultsProps {
   readonly filter: Filter;
   readonly chosen: string | null;
   readonly choose: (key: string | null) => void;
+  readonly takesFocus: boolean;
+  readonly go: (trail: readonly string[]) => void;
 }
 
-function columnsOf({ chosen, choose }: ResultsProps): Column<KeyView>[] {
-  const name = ({ key, isTruncated }: KeyView): VNode => (
-    <button
-      type="button"
-      class="link"
-      disabled={isTruncated}
-      aria-current={key === chosen}
-      onClick={() => choose(key)}
-    >
-      <code class="value">{preview(key)}</code>
-    </button>
-  );
+type Row = KeyView | PrefixView;
+
+function columnsOf({ filter, chosen, choose, go }: ResultsProps): Column<Row>[] {
+  const name = (row: Row): VNode =>
+    'prefix' in row ? (
+      <b>
+        <RowButton text={`${row.prefix}*`} open={() => go([...filter.trail, row.prefix])} />
+      </b>
+    ) : (
+      <RowButton
+        text={row.key}
+        isDisabled={row.isTruncated}
+        isCurrent={row.key === chosen}
+        open={() => choose(row.key)}
+      />
+    );
+  const type = (row: Row): VNode | string => {
+    if ('prefix' in row) return <span class="muted">{plural(row.keys, 'key')}</span>;
+    return row.type ? <TypeBadge type={row.type} /> : NO_VALUE;
+  };
+  const figure = (title: string, text: (view: KeyView) => string): Column<Row> => ({
+    title,
+    kind: 'number',
+    cell: (row) => ('prefix' in row ? null : text(row)),
+  });
   return [
     { title: 'Key', kind: 'wide', cell: name },
-    {
-      title: 'Type',
-      cell: ({ type }) => (type ? <TypeBadge type={type} /> : NO_VALUE),
-    },
-    {
-      title: 'Length',
-      kind: 'number',
-      cell: ({ length }) => (length === null ? NO_VALUE : count(length)),
-    },
-    {
-      title: 'Size',
-      kind: 'number',
-      cell: (row) => (row.bytes === null ? NO_VALUE : bytes(row.bytes)),
-    },
-    { title: 'TTL', kind: 'number', cell: ({ ttl }) => timeLeft(ttl) },
+    { title: 'Type', cell: type },
+    figure('Length', ({ length }) => (length === null ? NO_VALUE : count(length))),
+    figure('Size', (view) => (view.bytes === null ? NO_VALUE : bytes(view.bytes))),
+    figure('TTL', ({ ttl }) => timeLeft(ttl)),
   ];
 }
 
+const idOf = (row: Row): string => ('prefix' in row ? `prefix ${row.prefix}` : `key ${row.key}`);
+
 function Results(props: ResultsProps): VNode {
-  const { filter, chosen, choose } = props;
+  const { filter, chosen, choose, takesFocus, go } = props;
   const [page, setPage] = useState(0);
   const end = (page + 1) * PAGE_KEYS;
   const scan = useKeyScan(filter, end + 1);
-  const rows = scan.items.slice(end - PAGE_KEYS, end);
+  const isGrouped = filter.order === 'prefixes';
+  const all: readonly Row[] = isGrouped ? rowsOf(scan) : scan.items;
+  const rows = all.slice(end - PAGE_KEYS, end);
   return (
     <Fragment>
       <p class="error" role="alert">
@@ -127,10 +176,13 @@ function Results(props: ResultsProps): VNode {
       <div class={chosen === null ? 'browser' : 'browser open'}>
         <section class="card">
           <Progress scan={scan} isBiggest={filter.order === 'biggest'} />
-          {rows.length > 0 && (
-            <Table label="Keys" columns={columnsOf(props)} rows={rows} keyOf={({ key }) => key} />
+          {isGrouped && (filter.trail.length > 0 || takesFocus) && (
+            <Trail trail={filter.trail} takesFocus={takesFocus} go={go} />
           )}
-          {scan.items.length === 0 && scan.cursor === null && (
+          {rows.length > 0 && (
+            <Table label="Keys" columns={columnsOf(props)} rows={rows} keyOf={idOf} />
+          )}
+          {all.length === 0 && scan.cursor === null && (
             <p class="empty">
               {filter.pattern === ''
                 ? 'No keys.'
@@ -140,7 +192,7 @@ function Results(props: ResultsProps): VNode {
           <Pager
             label={`Page ${page + 1}`}
             previous={page > 0 && (() => setPage(page - 1))}
-            next={scan.items.length > end && (() => setPage(page + 1))}
+            next={all.length > end && (() => setPage(page + 1))}
           />
         </section>
         {chosen !== null && (
@@ -164,7 +216,7 @@ function Progress({
   readonly scan: KeyScan;
   readonly isBiggest: boolean;
 }): VNode {
-  const { items, cursor, scanned, hidden, total, isRunning, isPaused } = scan;
+  const { cursor, scanned, hidden, total, isRunning, isPaused } = scan;
   const isUnderWay = cursor !== null && (isRunning || isPaused);
   const facts = [
     total !== null && `${count(total)} in the database`,
@@ -174,7 +226,7 @@ function Progress({
   return (
     <header>
       <h2>
-        {plural(items.length, isBiggest ? 'biggest key' : 'key')}
+        {plural(keysIn(scan), isBiggest ? 'biggest key' : 'key')}
         {cursor !== null && ' so far'}
       </h2>
       <span class="muted">

@@ -51,13 +51,20 @@ export function Table<T>({ label, columns, rows, keyOf }: TableProps<T>): VNode 
 interface RowButtonProps {
   readonly text: string;
   readonly isCurrent?: boolean;
+  readonly isDisabled?: boolean;
   readonly open: () => void;
 }
 
 /** The name in a row, which opens what the row stands for. */
-export function RowButton({ text, isCurrent, open }: RowButtonProps): VNode {
+export function RowButton({ text, isCurrent, isDisabled, open }: RowButtonProps): VNode {
   return (
-    <button type="button" class="link row" aria-current={isCurrent} onClick={open}>
+    <button
+      type="button"
+      class="link row"
+      disabled={isDisabled}
+      aria-current={isCurrent}
+      onClick={open}
+    >
       <code class="value">{preview(text)}</code>
     </button>
   );

@@ -39,6 +39,19 @@ export interface KeyPage {
   readonly total: number | null;
 }
 
+/** The keys whose names begin alike, up to and including a separator. */
+export interface PrefixView {
+  readonly prefix: string;
+  readonly keys: number;
+  /** The key itself, if there is only one. */
+  readonly only: KeyView | null;
+}
+
+/** Its `items` are the keys that have no further separator. */
+export interface PrefixPage extends KeyPage {
+  readonly prefixes: readonly PrefixView[];
+}
+
 export interface ElementView {
   /**
    * A hash's field, a list's index, a set's or sorted set's member, a stream's id, a string's offset,

@@ -2,6 +2,7 @@ import t from 'tap';
 import type {
   CommandView,
   KeyPage,
+  PrefixPage,
   UsersView,
   ValuePage,
 } from '../../../src/status/api-data-types.ts';
@@ -32,6 +33,39 @@ t.test('keys are listed by database, pattern and type, and by size', async (t) =
   for (const bad of [{ cursor: 'x' }, { type: 'x' }, { db: -1 }])
     t.match(web.post('keys/scan', bad), /^400 /);
   t.match(web.post('keys/scan', { db: 99 }), /^409 .*out of range/);
+});
+
+t.test('keys are counted by prefix, in bounded stretches and within permissions', async (t) => {
+  const { atFollower: web } = plainScene();
+  const fill = "redis.call('set','job:mail:'..i,1) redis.call('set','user:'..i,1)";
+  web.run(`EVAL "for i=1,1000 do ${fill} end" 0\nMSET top 1 job: 1 "\\xff:a/b" 1\nSADD job:ids 1`);
+  const level = (filter: object, asker = web): Record<string, number> => {
+    const counts: Record<string, number> = {};
+    for (const { items, prefixes } of asker.pages<PrefixPage>('keys/prefixes', filter)) {
+      for (const { key } of items) counts[key] = 0;
+      for (const { prefix, keys } of prefixes) counts[prefix] = (counts[prefix] ?? 0) + keys;
+    }
+    return counts;
+  };
+  t.same(level({}), { top: 0, 'job:': 1002, 'user:': 1000, '\\xff:': 1 });
+  t.same(level({ prefix: 'job:' }), { 'job:': 0, 'job:ids': 0, 'job:mail:': 1000 });
+  t.same(level({ pattern: '*:99?' }), { 'job:': 10, 'user:': 10 });
+  t.same(level({ pattern: 'job:ids', type: 'hash' }), {});
+  t.has(web.call<PrefixPage>('keys/prefixes', { pattern: '*/*', separator: '/' }).prefixes, [
+    { prefix: '\\xff:a/', only: { key: '\\xff:a/b', type: 'string' } },
+  ]);
+  const sizes = web
+    .pages<PrefixPage>('keys/prefixes', { prefix: 'user:' })
+    .map(({ items }) => items.length);
+  t.equal(
+    sizes.reduce((sum, size) => sum + size),
+    1000,
+  );
+  t.ok(Math.max(...sizes) < 500, `${sizes}`);
+  web.run('ACL SETUSER jobs on >p ~job:mail:* +@read');
+  const jobs = web.with(basic('jobs', 'p'));
+  t.same(level({}, jobs), { 'job:': 1000 });
+  t.has(jobs.call('keys/prefixes', { prefix: 'job:' }), { hidden: 2 });
 });
 
 t.test('every type is read in pages', async (t) => {

@@ -156,6 +156,27 @@ t.test('the console has views for developers', NEEDS_BROWSER, async (t) => {
     }
   });
 
+  await t.test('keys are grouped by prefix, and a long level waits to be continued', async (t) => {
+    const fill = "for i=1,ARGV[2] do redis.call('set',ARGV[1]..i,1) end";
+    await leader.call('EVAL', fill, '0', 'bull:m[a]il:', '20');
+    await leader.call('EVAL', fill, '0', `bull:${MARKUP}:`, '900');
+    await page.getByLabel('Pattern').fill('');
+    await page.keyboard.press('Enter');
+    await see(page, 'prefixes', '920 keys');
+    await press('bull:*');
+    await see(page, 'prefixes-below', `bull:${MARKUP}:*`);
+    t.equal(await page.locator('main img').count(), 0);
+    await page.keyboard.press('Tab');
+    await page.keyboard.press('Enter');
+    await press('Continue');
+    await page.getByRole('heading', { name: '900 keys', exact: true }).waitFor();
+    await press('bull:');
+    await press('bull:m[a]il:*');
+    await press('bull:m[a]il:20');
+    await see(page, 'prefixes-key', '1 byte');
+    t.equal(await page.getByRole('table', { name: 'Keys' }).locator('tbody tr').count(), 20);
+  });
+
   await t.test("a stream's groups lead to consumers, pending entries and the entry", async (t) => {
     const fill = "for i=1,130 do redis.call('xadd',KEYS[1],i..'-0','order','no '..i) end";
     await leader.call('EVAL', fill, '1', 'orders');

@@ -16,12 +16,12 @@ const LENGTH_COMMANDS: Readonly<Record<TypeName, string | null>> = {
 };
 export const KEY_TYPES: readonly KeyType[] = Object.keys(LENGTH_COMMANDS) as TypeName[];
 
-const PAGE_KEYS = 100;
+export const PAGE_KEYS = 100;
 const BIGGEST_KEYS = 50;
 /** SCAN can return far more than a page from a crowded slot. Further keys are only named. */
 const MAX_DESCRIBED = 2000;
 /** Keys for one SCAN, and for one pipeline of MEMORY USAGE: other clients wait a few ms for each. */
-const MAX_SCAN_COUNT = 5000;
+export const MAX_SCAN_COUNT = 5000;
 const MAX_MEASURED = 1000;
 /** A request returns its cursor after so many ms, or calls of SCAN. */
 const SLICE_MS = 250;
@@ -31,8 +31,9 @@ const TOTAL_MS = 1000;
 const WITHOUT_WILDCARDS = /^(?:[^*?[\\]|\\.)+$/s;
 
 /** One request's share of a scan over all groups. */
-class Scan {
+export class Scan {
   readonly #request: DataRequest;
+  readonly #prefix: string;
   readonly #pattern: string;
   readonly #type: KeyType | null;
   readonly #deadline: number;
@@ -42,11 +43,13 @@ class Scan {
   #scanned = 0;
   #hidden = 0;
 
-  constructor(request: DataRequest) {
+  /** Names that do not begin with `prefix` are passed over. */
+  constructor(request: DataRequest, prefix = '') {
     const { pattern, type, cursor = '0' } = request.parameters;
     if (!/^\d{1,19}$/.test(cursor))
       throw new RequestError(400, 'The cursor is not one of this scan');
     this.#request = request;
+    this.#prefix = prefix;
     this.#pattern = patternOf(pattern || '*');
     this.#type = type ? request.choice('type', KEY_TYPES) : null;
     this.#deadline = request.server.now() + SLICE_MS;
@@ -62,7 +65,7 @@ class Scan {
   /** The next names on which the user may run `command`. */
   *next(count: number, ...command: string[]): Dialogue<Excerpt[]> {
     this.#request.requireEnabled([command]);
-    const names = yield* this.#names(count);
+    const names = (yield* this.#names(count)).filter(({ text }) => text.startsWith(this.#prefix));
     const allowed = names.filter(({ text }) => this.#request.allows([...command, text]));
     // A name that was typed may not exist, so it gets the server's refusal instead of being counted.
     if (allowed.length === 0 && WITHOUT_WILDCARDS.test(this.#pattern))

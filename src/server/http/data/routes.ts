@@ -5,6 +5,7 @@ import { DataRequest, type Dialogue, RequestError } from './dialogue.ts';
 import type { Excerpt, ExcerptLimits } from './excerpts.ts';
 import { EDITS } from './key-edits.ts';
 import { biggestKeys, scanKeys } from './key-list.ts';
+import { keyPrefixes } from './key-prefixes.ts';
 import { readKey } from './key-value.ts';
 import { runPrompt } from './prompt.ts';
 import { listConsumerGroups, listConsumers, listPending } from './stream-groups.ts';
@@ -46,6 +47,7 @@ export function dataRoutes(server: HttpHost): [string, Route][] {
   return [
     ['keys/scan', route(filters, scanKeys)],
     ['keys/biggest', route(filters, biggestKeys)],
+    ['keys/prefixes', route([...filters, 'prefix', 'separator'], keyPrefixes)],
     ['keys/read', route(['db', 'key', 'cursor'], readKey)],
     ['keys/groups', route(['db', 'key'], listConsumerGroups)],
     ['keys/consumers', route(['db', 'key', 'name'], listConsumers)],
