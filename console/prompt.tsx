@@ -2,6 +2,8 @@ import { Fragment, h, type VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { PromptView } from '../src/status/api-data-types.ts';
 import { post } from './api.ts';
+import { askHelp, useAssistance } from './help/assistance.tsx';
+import { asksForHelp } from './help/help.ts';
 
 const MAX_EXCHANGES = 100;
 const MAX_ROWS = 10;
@@ -28,11 +30,12 @@ export function useTranscript(): Transcript {
     const sent = { id: (exchanges.at(-1)?.id ?? 0) + 1, command, db, replies: [] };
     setExchanges([...exchanges, sent].slice(-MAX_EXCHANGES));
     setRunning(true);
-    const answer = await post<PromptView>('command', { db, command }).catch(
-      ({ message }: Error) => {
-        return { db, replies: [{ text: `(error) ${message}`, isError: true }] };
-      },
-    );
+    const asked = asksForHelp(command)
+      ? askHelp(command, db)
+      : post<PromptView>('command', { db, command });
+    const answer = await asked.catch(({ message }: Error) => {
+      return { db, replies: [{ text: `(error) ${message}`, isError: true }] };
+    });
     setExchanges((all) =>
       all.map((one) => (one === sent ? { ...sent, replies: answer.replies } : one)),
     );
@@ -62,7 +65,8 @@ export function Prompt({ transcript }: { readonly transcript: Transcript }): VNo
         <div class="scroll" role="log" ref={log}>
           <p class="muted">
             Commands run as your user and reach all groups. Quote as in redis-cli. ↑ recalls a
-            command, and Shift+Enter adds a line.
+            command, Shift+Enter adds a line, and Tab completes a word. Type help set to read about
+            SET.
           </p>
           {exchanges.map(({ id, db, command, replies }) => (
             <div key={id}>
@@ -89,6 +93,7 @@ function CommandLine({ exchanges, db, isRunning, run }: Transcript): VNode {
   const [text, setText] = useState('');
   // How many commands back the text is from, and what was typed before that.
   const [recall, setRecall] = useState({ back: 0, draft: '' });
+  const assistance = useAssistance(text, setText);
   useLayoutEffect(() => input.current?.focus(), []);
   const submit = (event: Event): void => {
     event.preventDefault();
@@ -99,6 +104,7 @@ function CommandLine({ exchanges, db, isRunning, run }: Transcript): VNode {
   };
   const pressed = (event: KeyboardEvent): void => {
     if (event.shiftKey || event.isComposing) return;
+    if (input.current !== null) assistance.pressed(event, input.current);
     if (event.key === 'Enter' && !isInTransaction(text)) submit(event);
     const step = { ArrowUp: 1, ArrowDown: -1 }[event.key] ?? 0;
     const caret = input.current?.selectionStart;
@@ -123,12 +129,19 @@ function CommandLine({ exchanges, db, isRunning, run }: Transcript): VNode {
         spellcheck={false}
         autocapitalize="off"
         value={text}
-        onInput={(event) => setText(event.currentTarget.value)}
+        aria-describedby="prompt-hint"
+        onInput={(event) => {
+          setText(event.currentTarget.value);
+          assistance.moved(event);
+        }}
         onKeyDown={pressed}
+        onKeyUp={assistance.moved}
+        onClick={assistance.moved}
       />
       <button type="submit" class="primary" disabled={isRunning}>
         {isRunning ? 'Waiting…' : 'Run'}
       </button>
+      {assistance.hint}
     </form>
   );
 }

@@ -114,6 +114,21 @@ export interface PromptView {
   readonly db: number;
 }
 
+/** What the command table says about a command or subcommand. */
+export interface CommandDocView {
+  /** It is in capitals, and a subcommand has two words. */
+  readonly name: string;
+  readonly syntax: string;
+  /** The fixed words among its arguments. */
+  readonly keywords: readonly string[];
+  readonly summary: string;
+  readonly complexity: string;
+  readonly since: string;
+  readonly group: string;
+  /** What to use instead of a deprecated command. */
+  readonly replacedBy: string | null;
+}
+
 /** Times are in microseconds; the percentiles are null without `latency-tracking`. */
 export interface CommandView {
   readonly name: string;

@@ -17,6 +17,7 @@ export type Permission =
   | 'transfer'
   | 'snapshot'
   | 'keys'
+  | 'docs'
   | 'users';
 
 export interface SessionView {

@@ -5,6 +5,7 @@ import type { PeerQuestions } from '../status/peer-questions.ts';
 import type { Answer, Question } from '../status/questions.ts';
 import { ClusterHealth } from './cluster-health.ts';
 import { ClusterStats } from './cluster-stats.ts';
+import { commandDocs } from './command-docs.ts';
 import { dataRoutes } from './data/routes.ts';
 import { EventArchive } from './event-archive.ts';
 import { GroupRelay } from './group-relay.ts';
@@ -71,6 +72,12 @@ export class Api {
         post('transfer', ['to'], (call, done) => this.#transfer(call, done)),
       ),
       relay.offer('snapshot', post('snapshot', ['node'], asks('snapshot'))),
+      [
+        'command/docs',
+        get('docs', [], (_, done) =>
+          done({ status: 200, value: { items: commandDocs(server.table) } }),
+        ),
+      ],
       ...dataRoutes(server),
     ]);
   }

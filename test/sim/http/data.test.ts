@@ -1,5 +1,6 @@
 import t from 'tap';
 import type {
+  CommandDocView,
   CommandView,
   KeyPage,
   PrefixPage,
@@ -66,6 +67,17 @@ t.test('keys are counted by prefix, in bounded stretches and within permissions'
   const jobs = web.with(basic('jobs', 'p'));
   t.same(level({}, jobs), { 'job:': 1000 });
   t.has(jobs.call('keys/prefixes', { prefix: 'job:' }), { hidden: 2 });
+});
+
+t.test('help covers the commands of COMMAND LIST, and needs permission', async (t) => {
+  const { cluster, direct, atFollower: web } = plainScene('--rename-command', 'flushall', 'wipe');
+  const names = web
+    .api<{ items: CommandDocView[] }>('command/docs')
+    .items.map(({ name }) => name.toLowerCase().replace(' ', '|'));
+  t.same(names.toSorted(), (cluster.ask(direct, ['COMMAND', 'LIST']) as string[]).toSorted());
+  t.same([names.includes('flushdb'), names.includes('flushall')], [true, false]);
+  web.run('ACL SETUSER reader on >p +get');
+  t.match(web.with(basic('reader', 'p')).get('/api/v1/command/docs'), /^403 .*command\|docs/);
 });
 
 t.test('every type is read in pages', async (t) => {

@@ -177,6 +177,28 @@ t.test('the console has views for developers', NEEDS_BROWSER, async (t) => {
     t.equal(await page.getByRole('table', { name: 'Keys' }).locator('tbody tr').count(), 20);
   });
 
+  await t.test('the prompt explains and completes commands, and lets the focus go', async (t) => {
+    await open(page, 'Prompt');
+    const input = page.getByLabel('Command');
+    const keys = async (...names: string[]): Promise<string> => {
+      for (const name of names) await page.keyboard.press(name);
+      return input.inputValue();
+    };
+    await input.pressSequentially('help set\n');
+    await page.getByRole('log').getByText('Group: string').waitFor();
+    await input.pressSequentially('hse');
+    await page.getByText('hsetnx').waitFor();
+    t.equal(await keys('Tab', 'Tab'), 'hsetex');
+    await see(page, 'prompt-help', 'HSETEX key');
+    t.equal(await keys('Space', 'k', 'Space', 'k', 'e', 'Tab'), 'hsetex k keepttl ');
+    t.equal(await keys('e', 'Escape', 'Tab'), 'hsetex k keepttl e');
+    t.equal(await page.locator(':focus').innerText(), 'Run');
+    await input.fill('');
+    await keys('Tab');
+    t.equal(await page.locator(':focus').innerText(), 'Run');
+    await open(page, 'Keys');
+  });
+
   await t.test("a stream's groups lead to consumers, pending entries and the entry", async (t) => {
     const fill = "for i=1,130 do redis.call('xadd',KEYS[1],i..'-0','order','no '..i) end";
     await leader.call('EVAL', fill, '1', 'orders');
