@@ -6,7 +6,8 @@ const TOKEN = 'balsa-token';
 const READ_TIMEOUT = 4000;
 const ACTION_TIMEOUT = 15_000;
 /** They use POST, and change no data. */
-const READS = /^(session|keys\/(scan|biggest|prefixes|read|groups|consumers|pending))$/;
+const READS =
+  /^(session|indexes\/\w+|keys\/(scan|biggest|prefixes|read|groups|consumers|pending))$/;
 
 /** `status` 0: the node has not answered. */
 export class ApiError extends Error {
@@ -87,11 +88,14 @@ export interface Polled<T> {
   readonly error: ApiError | null;
 }
 
-/** Loads again and again while the page is visible, and starts over when `key` changes. */
+/**
+ * Loads again and again while the page is visible, and starts over when `key` changes. With a pause of
+ * null it loads only once.
+ */
 export function usePolling<T>(
   key: string,
   load: (last: T | null) => Promise<T>,
-  pause: (last: T | null) => number,
+  pause: (last: T | null) => number | null,
 ): Polled<T> {
   const [polled, setPolled] = useState<Polled<T>>({ value: null, error: null });
   useEffect(() => {
@@ -108,7 +112,8 @@ export function usePolling<T>(
         }
         if (!isOver) setPolled({ value, error });
       }
-      if (!isOver) timer = setTimeout(poll, pause(value));
+      const ms = pause(value);
+      if (!isOver && ms !== null) timer = setTimeout(poll, ms);
     };
     void poll();
     return () => {

@@ -6,7 +6,7 @@ import { bytes, count, NO_VALUE, percent, plural, timeLeft } from './format.ts';
 import { createKey, TypeBadge, typeOptions } from './key-actions.tsx';
 import { type Filter, type KeyScan, PAGE_KEYS, useKeyScan } from './key-scan.ts';
 import { KeyValue } from './key-value.tsx';
-import { keysIn, prefixesOf, rowsOf } from './prefixes/levels.ts';
+import { keysIn, literalPattern, prefixesOf, rowsOf } from './prefixes/levels.ts';
 import { Trail } from './prefixes/trail.tsx';
 import { type Column, Pager, RowButton, Table } from './table.tsx';
 
@@ -25,9 +25,14 @@ function filterOf(fields: Partial<Filter>): Filter {
   return { ...filter, trail: prefixesOf(filter.pattern, filter.separator) };
 }
 
-export function Keys(): VNode {
-  const [search, setSearch] = useState({ filter: ALL_KEYS, number: 0, takesFocus: false });
-  const [chosen, choose] = useState<string | null>(null);
+/** `linked` is the key that a link has led to. */
+export function Keys({ linked }: { readonly linked: string | null }): VNode {
+  const [search, setSearch] = useState({
+    filter: filterOf({ pattern: literalPattern(linked ?? '') }),
+    number: 0,
+    takesFocus: false,
+  });
+  const [chosen, choose] = useState(linked);
   const [isCreating, setCreating] = useState(false);
   const start = (filter: Filter, key: string | null, takesFocus = false): void => {
     setSearch({ filter, number: search.number + 1, takesFocus });
@@ -76,6 +81,7 @@ function Filters({ filter, start, create }: FiltersProps): VNode {
         <input
           type="search"
           name="pattern"
+          defaultValue={filter.pattern}
           placeholder="user:* or a whole name"
           spellcheck={false}
           autocapitalize="off"

@@ -5,7 +5,9 @@ import { type ApiError, get, hasSession, logOut, usePolling } from './api.ts';
 import { Charts } from './charts.tsx';
 import { moment } from './format.ts';
 import { consoleUrl } from './group.tsx';
+import { Indexes } from './indexes/indexes.tsx';
 import { Keys } from './keys.tsx';
+import { readLink, type ViewParameters } from './links.ts';
 import { Clients, Commands, Settings, SlowLog } from './listings.tsx';
 import { shortener } from './names.ts';
 import { Overview, type ViewProps } from './overview.tsx';
@@ -22,6 +24,7 @@ interface TabProps {
   /** Null: not loaded yet, or the user may not see the cluster. */
   readonly status: ViewProps | null;
   readonly transcript: Transcript;
+  readonly parameters: ViewParameters;
 }
 
 type Tab = readonly [
@@ -43,7 +46,8 @@ function clusterTab(
 const PROMPT: Tab = ['#prompt', 'Prompt', [], Prompt];
 const TABS: readonly Tab[] = [
   clusterTab('#overview', 'Overview', 'status', Overview),
-  ['#keys', 'Keys', ['keys'], Keys],
+  ['#keys', 'Keys', ['keys'], ({ parameters: { key } }) => <Keys key={key} linked={key ?? null} />],
+  ['#indexes', 'Indexes', ['indexes'], Indexes],
   PROMPT,
   clusterTab('#charts', 'Charts', 'status', Charts),
   clusterTab('#commands', 'Commands', 'status', Commands),
@@ -71,7 +75,7 @@ interface ShellProps {
 
 /** The header and the chosen view. Every view shows the cluster's health. */
 export function Shell({ session: { user, permissions }, switchUser }: ShellProps): VNode {
-  const hash = useHash();
+  const { view: hash, parameters } = readLink(useHash());
   const transcript = useTranscript();
   const seesStatus = permissions.includes('status');
   const { value: cluster, error } = usePolling<ClusterView | null>(
@@ -109,6 +113,7 @@ export function Shell({ session: { user, permissions }, switchUser }: ShellProps
         <View
           status={cluster && { cluster, permissions, isStale: error !== null }}
           transcript={transcript}
+          parameters={parameters}
         />
       </main>
     </Fragment>

@@ -107,6 +107,43 @@ export interface PendingPage {
   readonly cursor: string | null;
 }
 
+export interface IndexFieldView {
+  readonly name: string;
+  /** The hash's field, or the JSONPath. */
+  readonly identifier: string;
+  readonly type: string;
+  /** The remaining words of FT.INFO about the field, such as `SORTABLE`. */
+  readonly options: string;
+}
+
+/** What FT.INFO says about an index. A value is null if the reply lacks it. */
+export interface IndexView {
+  readonly name: string;
+  /** It is `HASH` or `JSON`. */
+  readonly keyType: string;
+  readonly prefixes: readonly string[];
+  readonly filter: string | null;
+  readonly fields: readonly IndexFieldView[];
+  readonly documents: number | null;
+  readonly bytes: number | null;
+  readonly failures: number | null;
+  readonly lastFailure: { readonly key: string; readonly reason: string } | null;
+}
+
+export interface MatchView extends Pick<KeyView, 'key' | 'isTruncated'> {
+  /** It is null without WITHSCORES. */
+  readonly score: string | null;
+  readonly fields: readonly ElementView[];
+}
+
+export interface MatchPage {
+  readonly total: number;
+  readonly items: readonly MatchView[];
+  /** The offsets of the neighbouring pages are null where there is none. */
+  readonly previous: string | null;
+  readonly cursor: string | null;
+}
+
 export interface PromptView {
   /** One for each line, as redis-cli prints it. */
   readonly replies: readonly { readonly text: string; readonly isError: boolean }[];

@@ -17,6 +17,7 @@ export type Permission =
   | 'transfer'
   | 'snapshot'
   | 'keys'
+  | 'indexes'
   | 'docs'
   | 'users';
 

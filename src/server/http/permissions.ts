@@ -11,6 +11,7 @@ const COMMANDS: Readonly<Record<Permission, readonly [string, ...string[]]>> = {
   transfer: ['raft.transfer_leader'],
   snapshot: ['bgsave'],
   keys: ['scan', '0'],
+  indexes: ['ft._list'],
   docs: ['command', 'docs'],
   users: ['acl', 'list'],
 };

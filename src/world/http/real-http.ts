@@ -13,7 +13,7 @@ import { render } from './render.ts';
 const MAX_HEADER_BYTES: number = 16 * 1024;
 const MAX_BODY_BYTES: number = 4 * 1024;
 /** Requests with keys and values may be larger. They are read before their login, so only a few at once. */
-const CARRIES_DATA = /^\/api\/v1\/(keys\/\w+|command)$/;
+const CARRIES_DATA = /^\/api\/v1\/((keys|indexes)\/\w+|command)$/;
 const MAX_DATA_BYTES: number = 1024 * 1024;
 const MAX_LARGE_REQUESTS = 16;
 

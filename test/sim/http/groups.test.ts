@@ -1,5 +1,5 @@
 import t from 'tap';
-import type { KeyPage } from '../../../src/status/api-data-types.ts';
+import type { KeyPage, MatchPage, PrefixPage } from '../../../src/status/api-data-types.ts';
 import type { ClusterStatsView, GroupView } from '../../../src/status/api-types.ts';
 import { ShardedCluster } from '../groups/sharded-cluster.ts';
 import { Simulation } from '../machine/sim-world.ts';
@@ -143,6 +143,28 @@ t.test('the keys of all groups are browsed and edited through one node', async (
   t.match(web.post('keys/scan'), /^200 /);
   t.ok(cluster.simulation.now - asked < 2000, 'a page does not wait for the lost group');
   t.match(web.get(clients), /^503 /);
+});
+
+t.test('prefixes, searches and consumer groups cover all groups', async (t) => {
+  const { web } = twoGroups([]);
+  web.run('FT.CREATE jobs PREFIX 1 job: SCHEMA n NUMERIC');
+  web.run(Array.from({ length: 30 }, (_, i) => `HSET job:${i} n ${i}`).join('\n'));
+  const prefixes = web.pages<PrefixPage>('keys/prefixes', {}).flatMap((page) => page.prefixes);
+  t.same(prefixes, [{ prefix: 'job:', keys: 30, only: null }]);
+  const pages = web.pages<MatchPage>('indexes/search', {
+    index: 'jobs',
+    query: '*',
+    options: 'SORTBY n',
+  });
+  t.same(
+    pages.flatMap(({ items }) => items.map(({ key }) => key)),
+    Array.from({ length: 30 }, (_, i) => `job:${i}`),
+  );
+  t.has(web.call('indexes/read', { index: 'jobs' }), { documents: 30 });
+  web.run('XADD a 1 f v\nXGROUP CREATE a g 0\nXREADGROUP GROUP g c STREAMS a >');
+  t.has(web.call('keys/pending', { key: 'a', name: 'g' }), {
+    items: [{ id: '1-0', consumer: 'c' }],
+  });
 });
 
 t.test('lists and actions of another group are relayed', async (t) => {

@@ -47,7 +47,7 @@ t.test('a user may do what the same commands allow', async (t) => {
   cluster.ask(direct, ['ACL', 'SETUSER', 'viewer', 'on', '>v', '~*', '+@read', '+info']);
   cluster.ask(direct, ['ACL', 'SETUSER', 'app', 'on', '>a', '~*', '+@read']);
   const viewer = atFollower.with(basic('viewer', 'v'));
-  t.same(viewer.api('session'), { user: 'viewer', permissions: ['status', 'keys'] });
+  t.same(viewer.api('session'), { user: 'viewer', permissions: ['status', 'keys', 'indexes'] });
   t.equal(viewer.get('/metrics'), '200 metrics');
   for (const name of ['slowlog', 'clients', 'config'])
     t.match(viewer.get(`/api/v1/${name}`), /^403 /);

@@ -116,7 +116,7 @@ t.test('the console shows and edits data', NEEDS_BROWSER, async (t) => {
     await click('Log out');
     await logIn(page, 'app', 'app');
     await see(page, 'keys', '1 hidden by your permissions');
-    t.same(await page.locator('nav a').allTextContents(), ['Keys', 'Prompt']);
+    t.same(await page.locator('nav a').allTextContents(), ['Keys', 'Indexes', 'Prompt']);
     await open(page, 'Prompt');
     t.notMatch(await page.getByRole('log').innerText(), 'MULTI');
   });
@@ -196,6 +196,62 @@ t.test('the console has views for developers', NEEDS_BROWSER, async (t) => {
     await input.fill('');
     await keys('Tab');
     t.equal(await page.locator(':focus').innerText(), 'Run');
+    await open(page, 'Keys');
+  });
+
+  await t.test('an index is described and searched, and Back returns from a key', async (t) => {
+    const schema = [
+      '$.state',
+      'AS',
+      'state',
+      'TAG',
+      '$.total',
+      'AS',
+      'total',
+      'NUMERIC',
+      'SORTABLE',
+    ];
+    await leader.call(
+      'FT.CREATE',
+      MARKUP,
+      'ON',
+      'JSON',
+      'PREFIX',
+      '1',
+      'order:',
+      'SCHEMA',
+      ...schema,
+    );
+    for (let total = 1; total <= 25; total++)
+      await leader.call(
+        'JSON.SET',
+        `order:[${total}]`,
+        '$',
+        JSON.stringify({ state: 'open', total, note: MARKUP }),
+      );
+    await leader.call('JSON.SET', 'order:bad', '$', '{"total":"much"}');
+    await open(page, 'Indexes');
+    await see(page, 'indexes', 'JSON order:*');
+    t.match(await page.locator('tbody tr').innerText(), /\s2\s+25\s+[\d.]+ K?B\s+1$/);
+    await open(page, MARKUP);
+    await page.getByText('1 indexing failure').waitFor();
+    await page.getByText('25 matches').waitFor();
+    await page.getByLabel('Query').fill('@total:[3');
+    await page.keyboard.press('Enter');
+    await see(page, 'index-error', /syntax error/i);
+    await page.getByLabel('Query').fill('@total:[3 +inf]');
+    await page.getByLabel('Options').fill('SORTBY total DESC');
+    await page.keyboard.press('Enter');
+    await page.getByText('23 matches').waitFor();
+    await press('Next');
+    await see(page, 'index', '21 to 23');
+    t.equal(await page.locator('main img').count(), 0);
+    await open(page, 'order:[4]');
+    await page.locator('.detail').getByText('"total": 4').waitFor();
+    await button('order:[4]').waitFor();
+    await page.goBack();
+    await page.getByText('21 to 23').waitFor();
+    t.equal(await page.getByLabel('Query').inputValue(), '@total:[3 +inf]');
     await open(page, 'Keys');
   });
 

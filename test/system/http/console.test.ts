@@ -30,6 +30,7 @@ t.test('the console', NEEDS_BROWSER, async (t) => {
     t.same(await page.locator('nav a').allTextContents(), [
       'Overview',
       'Keys',
+      'Indexes',
       'Prompt',
       'Charts',
       'Commands',

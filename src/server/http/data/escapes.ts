@@ -27,7 +27,7 @@ const ESCAPE = /\\(?:x[0-9a-fA-F]{2}|.|$)/gs;
 const LONE_SURROGATE = /\p{Cs}/u;
 
 const hex = (byte: string): string => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`;
-const utf8 = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
+export const utf8 = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
 
 export function escaped(bytes: string): string {
   return bytes.replace(SPECIAL, (found) => {

@@ -35,7 +35,7 @@ function element(name: Excerpt | number, value: Excerpt): ElementView {
 }
 
 /** Returns the names and values of a flat array. */
-function fieldsIn(reply: Excerpt): ElementView[] {
+export function fieldsIn(reply: Excerpt): ElementView[] {
   return pairsIn(reply).map(([name, value]) => element(name, value));
 }
 

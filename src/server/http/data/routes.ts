@@ -3,6 +3,8 @@ import type { HttpHost } from '../host.ts';
 import type { Route } from '../route.ts';
 import { DataRequest, type Dialogue, RequestError } from './dialogue.ts';
 import type { Excerpt, ExcerptLimits } from './excerpts.ts';
+import { searchIndex } from './index-search.ts';
+import { listIndexes, readIndex } from './indexes.ts';
 import { EDITS } from './key-edits.ts';
 import { biggestKeys, scanKeys } from './key-list.ts';
 import { keyPrefixes } from './key-prefixes.ts';
@@ -56,6 +58,9 @@ export function dataRoutes(server: HttpHost): [string, Route][] {
       `keys/${name}`,
       route(['db', 'key', ...takes], edit),
     ]),
+    ['indexes/list', route([], listIndexes)],
+    ['indexes/read', route(['index'], readIndex)],
+    ['indexes/search', route(['index', 'query', 'options', 'cursor'], searchIndex)],
     ['command', route(['db', 'command'], runPrompt, PROMPT_LIMITS)],
     ['users', { ...route(['search'], listUsers), method: 'GET' }],
   ];
