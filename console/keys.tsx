@@ -132,7 +132,10 @@ interface ResultsProps {
 
 type Row = KeyView | PrefixView;
 
-function columnsOf({ filter, chosen, choose, go }: ResultsProps): Column<Row>[] {
+function columnsOf(
+  { filter, chosen, choose, go }: ResultsProps,
+  isComplete: boolean,
+): Column<Row>[] {
   const name = (row: Row): VNode =>
     'prefix' in row ? (
       <b>
@@ -147,7 +150,13 @@ function columnsOf({ filter, chosen, choose, go }: ResultsProps): Column<Row>[] 
       />
     );
   const type = (row: Row): VNode | string => {
-    if ('prefix' in row) return <span class="muted">{plural(row.keys, 'key')}</span>;
+    if ('prefix' in row)
+      return (
+        <span class="muted">
+          {count(row.keys)}
+          {isComplete ? '' : '+'} keys
+        </span>
+      );
     return row.type ? <TypeBadge type={row.type} /> : NO_VALUE;
   };
   const figure = (title: string, text: (view: KeyView) => string): Column<Row> => ({
@@ -186,7 +195,12 @@ function Results(props: ResultsProps): VNode {
             <Trail trail={filter.trail} takesFocus={takesFocus} go={go} />
           )}
           {rows.length > 0 && (
-            <Table label="Keys" columns={columnsOf(props)} rows={rows} keyOf={idOf} />
+            <Table
+              label="Keys"
+              columns={columnsOf(props, scan.cursor === null)}
+              rows={rows}
+              keyOf={idOf}
+            />
           )}
           {all.length === 0 && scan.cursor === null && (
             <p class="empty">

@@ -1,7 +1,12 @@
-import { h, type VNode } from 'preact';
+import { Fragment, h, type VNode } from 'preact';
+import { useState } from 'preact/hooks';
 import type { ElementView } from '../../src/status/api-data-types.ts';
+import { count } from '../format.ts';
 import { ValueText } from '../value-text.tsx';
 import { formattedJson } from './json.ts';
+
+/** A list shows this many fields at first, and ten times as many each time that more are asked for. */
+const FIRST_FIELDS = 20;
 
 /** Whether JSON is shown indented, or as it is stored. */
 export interface Formatting {
@@ -45,18 +50,26 @@ interface FieldsProps extends Formatting {
 
 /** Shows fields and their values in their order. A name may occur twice. */
 export function FieldList({ fields, formatsJson }: FieldsProps): VNode {
+  const [shown, setShown] = useState(FIRST_FIELDS);
   return (
-    <dl class="fields">
-      {fields.map(({ name, nameOmitted, value, valueOmitted }, i) => (
-        <div key={i}>
-          <dt>
-            <ValueText text={name} omitted={nameOmitted} />
-          </dt>
-          <dd>
-            <ElementText text={value} omitted={valueOmitted} formatsJson={formatsJson} />
-          </dd>
-        </div>
-      ))}
-    </dl>
+    <Fragment>
+      <dl class="fields">
+        {fields.slice(0, shown).map(({ name, nameOmitted, value, valueOmitted }, i) => (
+          <div key={i}>
+            <dt>
+              <ValueText text={name} omitted={nameOmitted} />
+            </dt>
+            <dd>
+              <ElementText text={value} omitted={valueOmitted} formatsJson={formatsJson} />
+            </dd>
+          </div>
+        ))}
+      </dl>
+      {fields.length > shown && (
+        <button type="button" class="link row" onClick={() => setShown(10 * shown)}>
+          More of {count(fields.length)} fields
+        </button>
+      )}
+    </Fragment>
   );
 }

@@ -156,6 +156,18 @@ t.test('the console has views for developers', NEEDS_BROWSER, async (t) => {
     }
   });
 
+  await t.test(
+    'an entry with many fields shows the first ones until more are asked for',
+    async (t) => {
+      await leader.call('XADD', 'wide', '*', ...Array.from({ length: 60 }, (_, i) => `word-${i}`));
+      await find('wide');
+      await button('More of 30 fields').waitFor();
+      t.equal(await page.locator('dt').count(), 20);
+      await press('More of 30 fields');
+      await page.getByText('word-59').waitFor();
+    },
+  );
+
   await t.test('keys are grouped by prefix, and a long level waits to be continued', async (t) => {
     const fill = "for i=1,ARGV[2] do redis.call('set',ARGV[1]..i,1) end";
     await leader.call('EVAL', fill, '0', 'bull:m[a]il:', '20');
