@@ -10,6 +10,8 @@ import { type Token, withoutEscapes } from './lexer.ts';
 import { numberIn, type QuerySource } from './source.ts';
 import { exactly, type Filter, isExact, type TermPattern } from './syntax.ts';
 
+const MORE_TAGS = /[\s#?&,.!^/]*(?!ismissing\s*\()(\*?[\w\x80-\xff]|-\d)/iy;
+
 export function requireEmptyValues(fields: readonly Field[]): void {
   if (!fields.some(({ flags }) => flags.has('INDEXEMPTY')))
     refuse('Use `INDEXEMPTY` in field creation in order to index and query for empty strings');
@@ -41,11 +43,29 @@ export function readTags(source: QuerySource): TermPattern[] {
     const regular = regularTag(source, written?.end ?? Number.POSITIVE_INFINITY);
     if (regular !== null) patterns.push(regular);
     const other = written?.tag ?? otherReading(source, from, first, regular);
-    if (other !== null && other.text !== regular?.text) patterns.push(other);
+    if (other !== null && other.text !== regular?.text)
+      patterns.push({ ...other, isSecondReading: regular !== null });
     if (written !== null) lexer.seek(written.end);
     source.budget.put(1);
   } while (lexer.next.kind === '|');
   lexer.expect('}');
+  if (source.options.dialect === 1) patterns.push(...tagsBehindBrace(source));
+  return patterns;
+}
+
+/** In dialect 1 of Redis, the list goes on over `| word` after its brace. */
+function tagsBehindBrace(source: QuerySource): TermPattern[] {
+  const { lexer } = source;
+  const patterns: TermPattern[] = [];
+  while (lexer.next.kind === '|' && lexer.matchAt(lexer.next.end, MORE_TAGS) !== undefined) {
+    lexer.take();
+    source.budget.put(1);
+    const words: string[] = [];
+    while (source.seesValue) words.push(withoutEscapes(source.value()));
+    patterns.push(
+      words.length > 0 ? exactly(words.join(' ')) : patternOf(source, lexer.expect('pattern')),
+    );
+  }
   return patterns;
 }
 

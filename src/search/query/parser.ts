@@ -55,7 +55,10 @@ class Parser {
     const clause = lexer.next.kind === 'end' ? null : this.#expression(0);
     const nearest = lexer.skip('=>') ? this.#vectors.nearest() : null;
     lexer.expect('end');
-    return { filter: filterOf(clause, this.#source), distances: this.#vectors.distances, nearest };
+    // As in Redis, stop words before KNN are no filter at all.
+    const isUnfiltered = nearest !== null && !this.#isDialect1;
+    const whole = clause ?? (isUnfiltered ? leaf({ kind: 'all' }) : null);
+    return { filter: filterOf(whole, this.#source), distances: this.#vectors.distances, nearest };
   }
 
   /** The operand of an operator with this precedence. */

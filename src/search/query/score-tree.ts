@@ -50,7 +50,8 @@ export function scoreTree(root: Filter, { terms }: Statistics): ScoreNode | null
         return termNode(filter);
       case 'terms': {
         const parts = termFilters(filter).flatMap((one) => termNode(one) ?? []);
-        if (filter.patterns.length === 1 || parts.length === 0) return parts[0] ?? null;
+        const isOneTag = filter.patterns.filter((tag) => !tag.isSecondReading).length === 1;
+        if (parts.length === 0 || (isOneTag && parts.length === 1)) return parts[0] ?? null;
         return { kind: 'or', filter, parts, weight };
       }
       case 'or': {
@@ -69,7 +70,6 @@ export function scoreTree(root: Filter, { terms }: Statistics): ScoreNode | null
         return { kind: 'optional', filter, part: part && { ...part, weight }, weight: 1 };
       }
       case 'all':
-      case 'missing':
         return { kind: 'all', filter, weight: 1 };
       case 'range':
       case 'circle':

@@ -11,6 +11,8 @@ export interface TermPattern {
   readonly hasWildcards?: boolean;
   /** A term may differ from the text by so many inserted, deleted or replaced characters. */
   readonly edits?: number;
+  /** It is another way to read the tag before it. */
+  readonly isSecondReading?: boolean;
 }
 
 /** A vector that distances are measured from. */
