@@ -16,13 +16,23 @@ export const utf8 = (text: string): string => Buffer.from(text).latin1Slice();
 export const WORDS: readonly string[] = [
   'run runs running runner shoe shoes boot boots booting red blue green light lights lighter',
   'happy happiness connect connected connection study studies cat cats dog Hiking hike water',
-  'waterproof leather winter x_ray 5 42 2024 café CAFÉS größe мир',
+  'waterproof leather winter x_ray red\\-shoe 5 42 2024 café CAFÉS größe мир',
 ]
   .flatMap((line) => line.split(' '))
   .map(utf8);
 export const STOP_WORDS: readonly string[] = ['the', 'and', 'of', 'is'];
 export const COLORS: readonly string[] = ['red', 'Green', 'grey', 'blue', 'light blue'];
-export const TAGS: readonly string[] = ['sale', 'new', 'NEW', 'newer', 'a@b.com', 'x-1', 'the', '42', '1.5'];
+export const TAGS: readonly string[] = [
+  'sale',
+  'new',
+  'NEW',
+  'newer',
+  'a@b.com',
+  'x-1',
+  'the',
+  '42',
+  '1.5',
+];
 /** Far apart, so that no distance is near a radius. */
 export const PLACES: readonly string[] = ['0,0', '0,1', '0,5', '10,-30'];
 
@@ -33,8 +43,10 @@ export function randomWord(random: Prng): string {
 
 function text(random: Prng, most: number): string {
   const word = () => (random.chance(0.15) ? pick(random, STOP_WORDS) : randomWord(random));
-  const gap = () => (random.chance(0.8) ? ' ' : pick(random, [', ', '. ', '-', '  ', '/', '\\-']));
-  return Array.from({ length: 1 + random.below(most) }, (_, i) => (i ? gap() : '') + word()).join('');
+  const gap = () => (random.chance(0.8) ? ' ' : pick(random, [', ', '. ', '-', '  ', '/', ' (']));
+  return Array.from({ length: 1 + random.below(most) }, (_, i) => (i ? gap() : '') + word()).join(
+    '',
+  );
 }
 
 export function randomDocument(random: Prng, key: string): string[] {

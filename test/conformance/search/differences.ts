@@ -23,37 +23,74 @@ function isNear(a: number, b: number): boolean {
   return Math.abs(a - b) <= TOLERANCE * Math.max(Math.abs(a), Math.abs(b));
 }
 
-/** The first aspect in which the replies differ, and a key that shows it. */
-export function firstDifference(words, ours, theirs): { aspect: Aspect; key?: string } | null {
-  if (!Array.isArray(ours) || !Array.isArray(theirs))
-    return Array.isArray(ours) === Array.isArray(theirs) ? null : { aspect: 'error' };
-  const [a, b] = [hitsIn(ours), hitsIn(theirs)];
-  const [inA, inB] = [a, b].map((hits) => new Map(hits.map((hit) => [hit.key, hit])));
-  const tests: [Aspect, (hit: Hit, i: number) => boolean][] = [
-    ['matches', ({ key }) => !inA.has(key) || !inB.has(key)],
-    ['scores', ({ key }) => !isNear(inA.get(key).score, inB.get(key).score)],
-    ['fields', ({ key }) => inA.get(key).fields !== inB.get(key).fields],
-  ];
-  for (const [aspect, differs] of tests) {
-    const hit = [...a, ...b].find(differs);
-    if (hit !== undefined) return { aspect, key: hit.key };
-  }
-  // Scores that differ by rounding may change places, unless they are equal on both sides.
-  const isRounding = (x: Hit, y: Hit) =>
-    !words.includes('SORTBY') &&
-    isNear(x.score, inA.get(y.key).score) &&
-    a.some(({ key, score }) => isNear(score, x.score) && (score !== x.score || inB.get(key).score !== y.score));
-  const moved = a.find((hit, i) => hit.key !== b[i].key && !isRounding(hit, b[i]));
-  if (moved !== undefined) return { aspect: 'order', key: moved.key };
-  return ours[0] === theirs[0] ? null : { aspect: 'matches' };
+export interface Difference {
+  readonly aspect: Aspect;
+  /** The keys that show it. */
+  readonly keys: string[];
 }
 
+/** A word with an escaped separator is marked whole here, and up to the separator in Redis. */
+function withoutEscapedMarks(fields: string): string {
+  return fields.replace(/[^ ",.]*\\[^ ",.]*/g, (word) => word.replace(/<\/?b>/g, ''));
+}
+
+/** The first aspect in which the replies differ, with the keys that differ in any. */
+export function differenceOf(words, ours, theirs): Difference | null {
+  if (!Array.isArray(ours) || !Array.isArray(theirs))
+    return Array.isArray(ours) === Array.isArray(theirs) ? null : { aspect: 'error', keys: [] };
+  const [a, b] = [hitsIn(ours), hitsIn(theirs)];
+  const [inA, inB] = [a, b].map((hits) => new Map(hits.map((hit) => [hit.key, hit])));
+  const aspectOf = (key: string): Aspect | undefined => {
+    const [x, y] = [inA.get(key), inB.get(key)];
+    if (x === undefined || y === undefined) return 'matches';
+    if (!isNear(x.score, y.score)) return 'scores';
+    return withoutEscapedMarks(x.fields) === withoutEscapedMarks(y.fields) ? undefined : 'fields';
+  };
+  const keys = [...new Set([...inA.keys(), ...inB.keys()])].filter(aspectOf);
+  const aspect = (['matches', 'scores', 'fields'] as const).find((one) =>
+    keys.map(aspectOf).includes(one),
+  );
+  if (aspect !== undefined) return { aspect, keys };
+  // Scores that differ by rounding may change places.
+  const isRounding = ({ score }: Hit, other: Hit) =>
+    !words.includes('SORTBY') &&
+    isNear(score, other.score) &&
+    [a, b].some(
+      (hits) => new Set(hits.map((hit) => hit.score).filter((x) => isNear(x, score))).size > 1,
+    );
+  const moved = a.find((hit, i) => hit.key !== b[i].key && !isRounding(hit, b[i]));
+  if (moved !== undefined) return { aspect: 'order', keys: [moved.key] };
+  return ours[0] === theirs[0] ? null : { aspect: 'matches', keys: [] };
+}
+
+/**
+ * When Redis skips ahead in a union, such as that of a word and its stem, it keeps only one of the parts that
+ * the next document has. So its score, and where its words stand, depend on the documents before it.
+ */
+export const DEPENDS_ON_NEIGHBOURS = 'Redis agrees when it is asked for each document alone';
+
 /** Undefined: no known reason explains it. */
-export function reasonFor(aspect: Aspect, words: string[], ours, theirs): string | undefined {
+export function reasonFor(
+  { aspect }: Difference,
+  words: string[],
+  ours,
+  theirs,
+): string | undefined {
   const query = words[2];
-  if (aspect === 'error' && Array.isArray(ours) && /^Syntax error/.test(theirs.error))
+  if (
+    aspect === 'error' &&
+    Array.isArray(ours) &&
+    /^(Syntax error|No such parameter)/.test(theirs.error)
+  )
     return 'a syntax error only in Redis';
   if (aspect === 'order' && query.includes('KNN') && !words.includes('SORTBY'))
     return 'KNN without SORTBY comes by distance';
+  const hasConditions = /[{[]|ismissing|@price/.test(query.replaceAll('=>{', ''));
+  if (aspect === 'scores' && hasConditions && words.some((word) => /^(TFIDF|BM25$)/.test(word)))
+    return 'TFIDF and BM25 of Redis measure distances to tags and numbers';
+  if (query.includes('$slop') && (hasConditions || query.split('$slop').length > 2))
+    return 'a slop in Redis takes in tags, numbers or another slop';
+  if (aspect === 'scores' && query.includes('~'))
+    return 'Redis scores an optional part by a neighbouring document';
   return undefined;
 }

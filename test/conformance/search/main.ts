@@ -8,7 +8,7 @@ import { RealCluster } from '../../support/real-cluster.ts';
 import { redis8 } from '../../support/redis-8.ts';
 import { SEED } from '../../support/seed.ts';
 import { dataset, INDEX } from './dataset.ts';
-import { firstDifference, reasonFor } from './differences.ts';
+import { DEPENDS_ON_NEIGHBOURS, differenceOf, reasonFor } from './differences.ts';
 import { randomOptions, randomQuery } from './queries.ts';
 
 const COMMANDS = Number(process.env['COMMANDS'] ?? 20_000);
@@ -32,22 +32,44 @@ function count(verdict: string): boolean {
 
 function shown(reply, key: string | undefined): string {
   const at = Array.isArray(reply) ? reply.indexOf(key) : -1;
-  const hit = at === -1 ? 'absent' : `at ${(at - 1) / 3}: ${JSON.stringify(reply.slice(at + 1, at + 3))}`;
+  const hit =
+    at === -1 ? 'absent' : `at ${(at - 1) / 3}: ${JSON.stringify(reply.slice(at + 1, at + 3))}`;
   return Array.isArray(reply) ? `${reply[0]} matches, ${key} ${hit}` : JSON.stringify(reply);
+}
+
+/** The first of these keys for which the servers still differ when a search is limited to it. */
+async function differenceAlone(words: string[], keys: string[]) {
+  const commands = keys.map((key) => [...words, 'INKEYS', '1', key]);
+  const [ours, theirs] = await both(commands);
+  for (const [i, command] of commands.entries()) {
+    const difference = differenceOf(command, ours[i], theirs[i]);
+    if (difference !== null) return { difference, ours: ours[i], theirs: theirs[i] };
+  }
+  return null;
 }
 
 async function search(): Promise<void> {
   const { text, options } = randomQuery(random);
   const words = ['FT.SEARCH', INDEX, text, ...options, ...randomOptions(random)];
   const [[ours], [theirs]] = await both([words]);
-  const difference = firstDifference(words, ours, theirs);
+  const difference = differenceOf(words, ours, theirs);
   if (difference === null) {
-    count(Array.isArray(ours) ? `searches agree, with${ours[0] ? '' : 'out'} matches` : 'both refuse');
+    count(
+      Array.isArray(ours) ? `searches agree, with${ours[0] ? '' : 'out'} matches` : 'both refuse',
+    );
     return;
   }
-  const { aspect, key } = difference;
-  if (!count(reasonFor(aspect, words, ours, theirs) ?? `UNEXPLAINED ${aspect}`)) return;
-  console.log(`${aspect}: ${words.slice(2).join(' ')}\n  balsa ${shown(ours, key)}\n  Redis ${shown(theirs, key)}`);
+  const { aspect, keys } = difference;
+  const isOfDocuments = keys.length > 0 && aspect !== 'order';
+  const found = isOfDocuments ? await differenceAlone(words, keys) : { difference, ours, theirs };
+  const reason = found
+    ? reasonFor(found.difference, words, found.ours, found.theirs)
+    : DEPENDS_ON_NEIGHBOURS;
+  if (!count(`${reason ?? 'UNEXPLAINED'} (${(found?.difference ?? difference).aspect})`)) return;
+  const [key] = found.difference.keys;
+  console.log(
+    `${words.slice(2).join(' ')}\n  balsa ${shown(found.ours, key)}\n  Redis ${shown(found.theirs, key)}`,
+  );
 }
 
 try {

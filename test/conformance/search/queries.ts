@@ -33,7 +33,7 @@ class QueryMaker {
   piece(fromEnd = false): string {
     const letters = randomWord(this.random).match(/[\xc0-\xff][\x80-\xbf]*|./g);
     const length = 2 + this.random.below(3);
-    if (letters.length < 2) return this.piece(fromEnd);
+    if (letters.length < 2 || letters.includes('\\')) return this.piece(fromEnd);
     return (fromEnd ? letters.slice(-length) : letters.slice(0, length)).join('');
   }
 
@@ -52,10 +52,10 @@ class QueryMaker {
       () => `"${word}"`,
       () => `"${word} ${randomWord(random)}"`,
       () => `"${word} ${randomWord(random)}"`,
-      () => `${word}\\-${randomWord(random)}`,
       () => `${pick(random, [...'#?&,'])}${word}`,
       () => pick(random, ['-5', 'unknown', 'runn', 'studying', 'RUNNING']),
-      () => (this.dialect === 1 ? word : `w'${this.piece()}${pick(random, ['*', '?', '*s', '?*'])}'`),
+      () =>
+        this.dialect === 1 ? word : `w'${this.piece()}${pick(random, ['*', '?', '*s', '?*'])}'`,
     ])();
   }
 
@@ -71,7 +71,9 @@ class QueryMaker {
     const low = random.below(20) - 6;
     const open = () => (random.chance(0.2) ? '(' : '');
     const tags = (values) =>
-      Array.from({ length: 1 + random.below(2) }, () => this.tag(values)).join(pick(random, ['|', ' | ']));
+      Array.from({ length: 1 + random.below(2) }, () => this.tag(values)).join(
+        pick(random, ['|', ' | ']),
+      );
     const newer = [
       () => `@price${pick(random, ['>', '>=', '<', '<=', '==', '!='])}${this.value(`${low}`)}`,
       () => 'ismissing(@color)',
@@ -84,7 +86,9 @@ class QueryMaker {
       () => `@price:[${open()}${this.value(`${low}`)} ${open()}${low + 1 + random.below(10)}]`,
       () => `@stock:[${pick(random, ['-inf', '2'])} ${pick(random, ['+inf', 'inf', '6'])}]`,
       () => `@place:[0 0 ${pick(random, [50, 200, 1000])} km]`,
-      ...(this.dialect === 1 ? [() => pick(random, ['@none:{a}', '@none:[1 2]', '@none:run'])] : newer),
+      ...(this.dialect === 1
+        ? [() => pick(random, ['@none:{a}', '@none:[1 2]', '@none:run'])]
+        : newer),
     ])();
   }
 
@@ -128,7 +132,8 @@ export function randomQuery(random: Prng): RandomQuery {
 /** The options of an FT.SEARCH whose reply has a key, a score and fields for each match. */
 export function randomOptions(random: Prng): string[] {
   const options = ['WITHSCORES'];
-  const maybe = (chance: number, ...words: string[]) => random.chance(chance) && options.push(...words);
+  const maybe = (chance: number, ...words: string[]) =>
+    random.chance(chance) && options.push(...words);
   maybe(0.1, 'SCORER', pick(random, SCORERS));
   maybe(0.08, 'VERBATIM');
   maybe(0.03, 'NOSTOPWORDS');
