@@ -1,3 +1,4 @@
+import { formatSignificant, POWERS_OF_TEN } from '../resp/significant.ts';
 import { ESCAPES, escapeLength, STAYS, unescaped } from './json-escapes.ts';
 import {
   DECODE_DEPTH,
@@ -42,7 +43,6 @@ const PUNCTUATION = '\0,:{}[]';
 const TOKENS: readonly string[] =
   'T_END T_COMMA T_COLON T_OBJ_BEGIN T_OBJ_END T_ARR_BEGIN T_ARR_END'.split(' ');
 
-const POWERS_OF_TEN: readonly number[] = Array.from({ length: 15 }, (_, i) => Number(`1e${i}`));
 const DECIMAL = '(\\d+\\.?\\d*|(?<=[+-])\\.\\d+)(e[+-]?\\d+)?';
 const HEXADECIMAL = '0x(?=\\.?[\\da-f])[\\da-f]*\\.?[\\da-f]*(p[+-]?\\d+)?';
 /** What C reads as a number, and what of it is allowed without `decode_invalid_numbers`. */
@@ -189,7 +189,7 @@ class Encoder {
     const limit = POWERS_OF_TEN[this.#settings[PRECISION] as number] as number;
     if (!Number.isInteger(value) || Math.abs(value) >= limit) this.#lua.surcharge(FORMAT_STEPS);
     const invalid = this.#settings[ENCODE_INVALID];
-    if (Number.isFinite(value)) this.#ascii(formatNumber(value, this.#settings[PRECISION]));
+    if (Number.isFinite(value)) this.#ascii(formatSignificant(value, this.#settings[PRECISION]));
     else if (invalid === 0) this.#lua.fail('Cannot serialise number: must not be NaN or Inf');
     else if (invalid === 2) this.#ascii('null');
     else this.#ascii(Number.isNaN(value) ? 'nan' : value > 0 ? 'inf' : '-inf');
@@ -227,30 +227,6 @@ class Encoder {
     larger.set(this.#output.subarray(0, this.#size));
     this.#output = larger;
   }
-}
-
-/** As `%.14g` of C, or with fewer digits. */
-function formatNumber(value: number, precision = 14): string {
-  const size = Math.abs(value);
-  const end = POWERS_OF_TEN[precision] as number;
-  if (Number.isInteger(value) && size < end) return Object.is(value, -0) ? '-0' : String(value);
-  if (size >= 1e-4 && size < end) {
-    const text = String(value);
-    if (text.length <= precision) return text;
-    const rounded = Number(value.toPrecision(precision));
-    if (!text.endsWith('5') && Math.abs(rounded) < end) return String(rounded);
-  }
-  let text = size.toExponential(precision - 1);
-  const shortest = size.toExponential();
-  // JavaScript rounds up from exactly half way, C to the even digit.
-  if (shortest.indexOf('e') === precision + 2 && /[02468]\.?5e/.test(shortest)) {
-    const isHalfWay = /^0+e/.test(size.toExponential(100).slice(precision + 2));
-    if (isHalfWay) text = shortest.replace(/\.?5e/, 'e');
-  }
-  const sign = value < 0 || Object.is(value, -0) ? '-' : '';
-  const rounded = Number(text);
-  if (rounded === 0 || (rounded >= 1e-4 && rounded < end)) return `${sign}${rounded}`;
-  return sign + text.replace(/\.?0*e/, 'e').replace(/(?<=e.)(?=\d$)/, '0');
 }
 
 /** Pushes the value that a JSON text means. No recursion here either. */
