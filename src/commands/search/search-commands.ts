@@ -38,6 +38,19 @@ const ftSearch: DataCommand = levelledCommand({
   read: (words, level) => indexRead('ft.search', words, level),
 });
 
+const ftAggregate: DataCommand = searchCommand({
+  ...ON_CONTENTS,
+  name: 'ft.aggregate',
+  level: FOURTH_LEVEL,
+  arity: -3,
+  since: '8.0.0',
+  summary: 'Groups, computes and sorts the values of the documents that match a query.',
+  complexity: 'O(M log M) for M matches, and that of the steps for each',
+  syntax:
+    'index query [ADDSCORES] [LOAD count field [field ...]] [GROUPBY count property [property ...] [REDUCE function count arg [arg ...] [AS name] ...]] [SORTBY count property [ASC | DESC] ... [MAX count]] [APPLY expression AS name] [FILTER expression] [LIMIT offset count] [WITHCURSOR [COUNT count] [MAXIDLE milliseconds]] [PARAMS count name value [name value ...]] [DIALECT dialect]',
+  read: (words) => indexRead('ft.aggregate', words),
+});
+
 const ftInfo: DataCommand = levelledCommand({
   ...ON_CONTENTS,
   name: 'ft.info',
@@ -66,6 +79,7 @@ export const searchCommands: readonly Command[] = [
   ftCreate,
   ftAlter,
   ftSearch,
+  ftAggregate,
   ftInfo,
   ftTagVals,
   ftDropIndex,

@@ -126,3 +126,16 @@ export const INFO_PART: Schema = nullable(
 );
 export const TAGS_PART: Schema = nullable(object({ ...INDEX, tags: list(STRING) }));
 export const STATISTICS_PART: Schema = nullable(object(INDEX, { statistics: QUERY_STATISTICS }));
+
+/** `search/aggregate/wire.ts` checks what the strings of a row say. */
+const WIRE_ROWS = list(list(STRING));
+
+export const AGGREGATE_PART: Schema = nullable(
+  object({
+    ...INDEX,
+    ...fields(COUNT, 'matches dropped seed'),
+    rows: WIRE_ROWS,
+    distances: list(STRING),
+    nearest: nullable(tuple({ ...INTEGER, minimum: 0 }, STRING)),
+  }),
+);

@@ -25,6 +25,7 @@ import {
   FOLLOW_CHECK,
 } from './feed.ts';
 import {
+  AGGREGATE_PART,
   GROUP_IDENTITY,
   INFO_PART,
   PART_DETAIL,
@@ -246,6 +247,7 @@ export const SCHEMAS: Readonly<Record<SchemaName, Schema>> = {
   groupIdentity: GROUP_IDENTITY,
   partDetail: PART_DETAIL,
   searchPart: SEARCH_PART,
+  aggregatePart: AGGREGATE_PART,
   infoPart: INFO_PART,
   tagsPart: TAGS_PART,
   statisticsPart: STATISTICS_PART,
