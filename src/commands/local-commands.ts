@@ -22,6 +22,7 @@ import { raftNodeShutdown } from './raft/node-shutdown.ts';
 import { raftPassword } from './raft/password.ts';
 import { raftPeer } from './raft/peer.ts';
 import { raftRejectRandomCommand, raftSortReply } from './raft/sort-reply.ts';
+import { ftCursor } from './search/cursor-commands.ts';
 import { commandlog, slowlog } from './server/command-logs.ts';
 import { config } from './server/config.ts';
 import { debug } from './server/debug.ts';
@@ -98,6 +99,7 @@ export const localCommands: readonly Command[] = [
   pubsub,
   cluster,
   migrate,
+  ftCursor,
   ...raftCommands,
   ...externalCommands,
 ];

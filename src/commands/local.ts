@@ -5,6 +5,7 @@ import type { ErrorReply, Reply } from '../resp/reply.ts';
 import type { LocalReplication } from './load/local-replication.ts';
 import type { LocalObserver } from './observer.ts';
 import type { SubscriptionKind } from './pubsub/kinds.ts';
+import type { LocalCursors } from './search/local-cursors.ts';
 
 /** Returned by a local command whose reply comes later, through `LocalContext.defer`. */
 export class Deferred {
@@ -396,6 +397,7 @@ export interface LocalNode {
   readonly replication: LocalReplication;
   readonly subscriptions: LocalSubscriptions;
   readonly tracking: LocalTracking;
+  readonly cursors: LocalCursors;
   readonly pause: LocalPause;
   readonly observer: LocalObserver;
   readonly monitors: LocalMonitors;

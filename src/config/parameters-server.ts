@@ -5,12 +5,14 @@ import { ENCODING_PARAMETERS, MODULE_PARAMETERS } from './parameters-encodings.t
 import type { RaftSetting } from './parameters-raft.ts';
 import type { TestHook } from './parameters-test-hooks.ts';
 import type { TlsSetting } from './parameters-tls.ts';
+import type { CursorSetting } from './redis/cursors.ts';
 import type { ReplicationSettings, ServiceSettings, Settings } from './settings.ts';
 
 export type ServerSetting = Exclude<
   keyof Settings,
   | RaftSetting
   | TestHook
+  | CursorSetting
   | TlsSetting
   | keyof LdapSettings
   | keyof ServiceSettings

@@ -6,6 +6,7 @@ import { SERVER_PARAMETERS } from './parameters-server.ts';
 import { SERVICE_PARAMETERS } from './parameters-service.ts';
 import { TEST_HOOK_PARAMETERS } from './parameters-test-hooks.ts';
 import { TLS_PARAMETERS } from './parameters-tls.ts';
+import { CURSOR_PARAMETERS } from './redis/cursors.ts';
 import { SEARCH_PARAMETERS } from './redis/search.ts';
 import { TUNING_PARAMETERS } from './redis/tuning.ts';
 import { UNSUPPORTED_PARAMETERS } from './redis/unsupported.ts';
@@ -20,6 +21,7 @@ export const PARAMETERS_BY_SETTING: Readonly<Record<keyof Settings, Parameter>> 
   ...REPLICATION_PARAMETERS,
   ...TLS_PARAMETERS,
   ...LDAP_PARAMETERS,
+  ...CURSOR_PARAMETERS,
 };
 
 /** All parameters, in the order in which CONFIG GET, --help and the docs show them. */

@@ -186,6 +186,8 @@ export interface Settings
   readonly shutdownTimeout: number;
   readonly enableAdvanceTime: boolean;
   readonly enableDebugCommand: 'no' | 'yes' | 'local';
+  readonly searchCursorMaxIdle: number;
+  readonly searchIndexCursorLimit: number;
   readonly slowlogLogSlowerThan: number;
   readonly slowlogMaxLen: number;
   readonly commandlogRequestLargerThan: number;

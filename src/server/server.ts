@@ -53,6 +53,7 @@ import { ProxyObservation } from './proxy/observation.ts';
 import type { ProxyServerHost } from './proxy/server.ts';
 import { Exchange } from './pubsub/exchange.ts';
 import { Replication } from './replication/replication.ts';
+import { Cursors } from './search/cursors.ts';
 import { Sentinel } from './sentinel/sentinel.ts';
 import { Clients, clientIdBase } from './session/clients.ts';
 import { Complaints } from './session/complaints.ts';
@@ -101,6 +102,7 @@ export class Server
   readonly proxy: ProxyClient;
   readonly groups: Groups;
   readonly own: OwnCommands;
+  readonly cursors: Cursors = new Cursors(this);
   readonly demotion: Demotion;
   readonly reads: Reads;
   readonly backpressure: WriteBackpressure;

@@ -13,12 +13,10 @@ export const SEARCH_PARAMETERS: readonly Parameter[] = [
   warned(oneOf('search-on-oom', 'ignore return fail'), NEVER_PARTIAL),
   warned(long('search-max-prefix-expansions|search-max-expansions', 200, 1), ALL_PREFIXES),
   warned(long('search-min-prefix', 2, 1), ALL_PREFIXES),
+  warned(long('search-max-aggregate-results', -1, -1), 'give LIMIT in the aggregation'),
   refused(text('search-ext-load'), 'score the results in the client'),
   ...because('balsa has no full-text search and no aggregation', [
-    long('search-cursor-max-idle', 300000),
     long('search-cursor-reply-threshold', 1),
-    long('search-index-cursor-limit', 128),
-    long('search-max-aggregate-results', -1, -1),
     long('search-min-phonetic-term-len', 3),
     long('search-min-stem-len', 4),
     long('search-multi-text-slop', 100),

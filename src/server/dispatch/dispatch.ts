@@ -29,6 +29,7 @@ import type { ProxyClient } from '../proxy/client.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
 import { ScriptAdmission } from '../scripts/admission.ts';
 import { type PlannerHost, ScriptPlanner } from '../scripts/planner.ts';
+import type { Cursors } from '../search/cursors.ts';
 import { drive } from '../search/driver.ts';
 import { Indexer, lacksIndex } from '../search/indexer.ts';
 import { Explicit, Internal, ownCommand } from '../session/internal.ts';
@@ -64,6 +65,7 @@ export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
   readonly facts: NodeFacts;
   readonly demotion: Demotion;
   readonly own: OwnCommands;
+  readonly cursors: Cursors;
   readonly waiting: WaitingList;
   readonly backpressure: WriteBackpressure;
   readonly access: PlannerHost['access'] &
@@ -262,8 +264,8 @@ export class Dispatcher {
       case 'proxy':
         this.#proxy(session, task);
         break;
-      case 'in-batches':
-        drive(this.#host.own, session, task.args);
+      case 'driven':
+        drive(this.#host, session, task.args);
         break;
       case 'bounce':
         session.remote?.bounce();

@@ -8,8 +8,8 @@ export type Route =
    * do. `close`: the client has hung up.
    */
   | { readonly kind: 'here' | 'follower-read' | 'stale-read' | 'proxy' | 'redirect' | 'close' }
-  /** `bounce`: back to the node that has proxied it. `in-batches`: as a series of own commands. */
-  | { readonly kind: 'bounce' | 'in-batches' }
+  /** `bounce`: back to the node that has proxied it. `driven`: as commands of this node itself. */
+  | { readonly kind: 'bounce' | 'driven' }
   | Wait
   | { readonly kind: 'refuse'; readonly reply: Reply };
 

@@ -13,7 +13,7 @@ import type { CopyGuard } from '../node/copies/copy-guard.ts';
 import type { Node } from '../node/node.ts';
 import { isLockedSince } from '../policy/staleness.ts';
 import { mayTryOnFollower } from '../scripts/on-follower.ts';
-import { dropsDocuments } from '../search/driver.ts';
+import { isDriven } from '../search/driver.ts';
 import { lacksIndex } from '../search/indexer.ts';
 import type { Session } from '../session/session.ts';
 import { EARLIER_COMMANDS, type Wait } from '../session/wait.ts';
@@ -33,7 +33,7 @@ const HERE: Route = { kind: 'here' };
 const STALE_READ: Route = { kind: 'stale-read' };
 const FOLLOWER_READ: Route = { kind: 'follower-read' };
 const REDIRECT: Route = { kind: 'redirect' };
-const IN_BATCHES: Route = { kind: 'in-batches' };
+const DRIVEN: Route = { kind: 'driven' };
 const CLOSE: Route = { kind: 'close' };
 
 export interface RouterHost {
@@ -77,8 +77,8 @@ export class Router {
     const { refusal } = groups.quarantine;
     if (refusal !== null && session.transport.kind !== 'own')
       return { kind: 'refuse', reply: refusal };
-    if (dropsDocuments(task.command, task.args) && session.transport.kind === 'socket')
-      return session.pending > 0 ? EARLIER_COMMANDS : IN_BATCHES;
+    if (isDriven(task.command, task.args) && session.transport.kind === 'socket')
+      return session.pending > 0 ? EARLIER_COMMANDS : DRIVEN;
     const { slots } = replica.keyspace;
     if (slots !== null) {
       const route = routeBySlot(this.#host, replica, slots, session, task);

@@ -16,6 +16,7 @@ import type {
   ShutdownMode,
 } from '../../commands/local.ts';
 import type { LocalObserver } from '../../commands/observer.ts';
+import type { LocalCursors } from '../../commands/search/local-cursors.ts';
 import { isSensitive } from '../../config/parameters.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
@@ -39,6 +40,7 @@ type Parameters = readonly (readonly [name: string, value: string])[];
 export interface ViewHost extends InfoSource {
   readonly access: LocalUsers & Pick<Access, 'logInLater' | 'denialCounts'>;
   readonly groups: Groups;
+  readonly cursors: LocalCursors;
   readonly demotion: { roleChecked(): void };
   shutdown(how: 'graceful' | 'now', asker: Asker | null): void;
   abortShutdown(): ErrorReply | null;
@@ -68,6 +70,10 @@ export class LocalView implements LocalNode {
 
   get groups(): Groups {
     return this.#server.groups;
+  }
+
+  get cursors(): LocalCursors {
+    return this.#server.cursors;
   }
 
   get subscriptions(): LocalSubscriptions {

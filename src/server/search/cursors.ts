@@ -1,0 +1,179 @@
+import { readBytesFor } from '../../budget/budget.ts';
+import type { CursorName, LocalCursors } from '../../commands/search/local-cursors.ts';
+import { ReplyWriter } from '../../resp/encoder.ts';
+import { EncodedReply, ErrorReply, MapReply, type Reply } from '../../resp/reply.ts';
+import { aggregateReply } from '../../search/aggregate/reply.ts';
+import type { CursorOptions } from '../../search/aggregate/request.ts';
+import { resolveIndex } from '../../search/catalog.ts';
+import { listIn } from '../groups/calls/own-commands.ts';
+import type { Shared } from '../node/shared.ts';
+import { decoded } from '../session/decoded.ts';
+
+/** The memory of a cursor besides its rows. */
+const CURSOR_BYTES = 1024;
+
+const NO_ROOM = new ErrorReply(
+  'OOM this node has no room for the rows of another cursor. Read or delete the open ones, or use LIMIT',
+);
+
+interface CursorsHost extends Pick<Shared, 'world' | 'events' | 'settings' | 'node' | 'now'> {
+  readonly facts: { readonly memory: { readonly isExhausted: boolean; look(): void } };
+}
+
+interface Cursor {
+  readonly user: string;
+  /** The index's own name, and the one that the client has used. */
+  readonly index: string;
+  readonly alias: string;
+  /** The rows in RESP2, and where each begins. Bytes are compact, and spare the garbage collector. */
+  readonly encoded: Buffer;
+  readonly starts: Uint32Array;
+  readonly bytes: number;
+  readonly maxIdle: number;
+  nextRow: number;
+  count: number;
+  expiresAt: number;
+}
+
+/**
+ * The rows that this node's clients have yet to read of their aggregations. An aggregation runs once, so
+ * its pages are one consistent result, and reading them needs no leader.
+ */
+export class Cursors implements LocalCursors {
+  readonly #host: CursorsHost;
+  readonly #open: Map<number, Cursor> = new Map();
+  /** The number of open cursors of each index that has any. */
+  readonly #counts: Map<string, number> = new Map();
+  #bytes = 0;
+  /** No cursor expires before this time. */
+  #nextExpiry: number = Number.POSITIVE_INFINITY;
+
+  constructor(host: CursorsHost) {
+    this.#host = host;
+    host.events.tick.add(() => this.#expire());
+  }
+
+  /** Returns the first page of a result, and keeps the rest. `result` is the total, and then the rows. */
+  open(
+    { user, index: alias }: Omit<CursorName, 'id'>,
+    { count, maxIdle }: CursorOptions,
+    result: readonly Reply[],
+  ): Reply {
+    const { world, settings, facts } = this.#host;
+    const page = aggregateReply(Number(result[0]), result.slice(1, 1 + count).map(asMap));
+    // As in Redis, only a page that is not full is the last.
+    if (result.length <= count) return [page, 0];
+    this.#expire();
+    const index = this.#resolved(alias);
+    const limit = settings.searchIndexCursorLimit;
+    const open = this.#counts.get(index) ?? 0;
+    if (open >= limit)
+      return new ErrorReply(`INDEX_CURSOR_LIMIT of ${limit} has been reached for an index`);
+    const { encoded, starts } = encodeRows(result.slice(1 + count));
+    const bytes =
+      CURSOR_BYTES + user.length + 2 * alias.length + encoded.length + starts.byteLength;
+    facts.memory.look();
+    if (facts.memory.isExhausted || this.#bytes + bytes > readBytesFor(world.process.limits.heap))
+      return NO_ROOM;
+    const cursor: Cursor = {
+      user,
+      index,
+      alias,
+      encoded,
+      starts,
+      bytes,
+      count,
+      nextRow: 0,
+      expiresAt: 0,
+      maxIdle: Math.min(maxIdle, settings.searchCursorMaxIdle),
+    };
+    // A random id is not mistaken for that of a cursor on another node, or from before a restart.
+    let id = 0;
+    while (id === 0 || this.#open.has(id)) id = world.random.uint32();
+    this.#open.set(id, cursor);
+    this.#counts.set(index, open + 1);
+    this.#bytes += bytes;
+    this.#renew(cursor);
+    return [page, id];
+  }
+
+  read(name: CursorName, count: number): Reply | undefined {
+    const cursor = this.#find(name);
+    if (cursor === undefined) return undefined;
+    cursor.count = count || cursor.count;
+    const { encoded, starts, nextRow } = cursor;
+    const rows = Array.from(starts.subarray(nextRow, nextRow + cursor.count), (start, i) =>
+      asMap(decoded(new EncodedReply(encoded.subarray(start, starts[nextRow + i + 1])))),
+    );
+    cursor.nextRow += rows.length;
+    const isLast = rows.length < cursor.count;
+    if (isLast) this.#close(name.id, cursor);
+    else this.#renew(cursor);
+    return [aggregateReply(0, rows), isLast ? 0 : name.id];
+  }
+
+  delete(name: CursorName): boolean {
+    const cursor = this.#find(name);
+    if (cursor !== undefined) this.#close(name.id, cursor);
+    return cursor !== undefined;
+  }
+
+  #find({ user, index, id }: CursorName): Cursor | undefined {
+    const cursor = this.#open.get(id);
+    if (cursor?.user !== user || cursor.expiresAt <= this.#host.now()) return undefined;
+    return index === cursor.alias || this.#resolved(index) === cursor.index ? cursor : undefined;
+  }
+
+  #resolved(name: string): string {
+    const keyspace = this.#host.node.replica?.keyspace;
+    return (keyspace && resolveIndex(keyspace, name)) ?? name;
+  }
+
+  #renew(cursor: Cursor): void {
+    cursor.expiresAt = this.#host.now() + cursor.maxIdle;
+    this.#nextExpiry = Math.min(this.#nextExpiry, cursor.expiresAt);
+  }
+
+  #close(id: number, { index, bytes }: Cursor): void {
+    const left = (this.#counts.get(index) ?? 0) - 1;
+    if (left > 0) this.#counts.set(index, left);
+    else this.#counts.delete(index);
+    this.#open.delete(id);
+    this.#bytes -= bytes;
+  }
+
+  #expire(): void {
+    if (this.#open.size === 0 || this.#host.now() < this.#nextExpiry) return;
+    const now = this.#host.now();
+    this.#nextExpiry = Number.POSITIVE_INFINITY;
+    for (const [id, cursor] of this.#open) {
+      if (cursor.expiresAt <= now) this.#close(id, cursor);
+      else this.#nextExpiry = Math.min(this.#nextExpiry, cursor.expiresAt);
+    }
+  }
+}
+
+function encodeRows(rows: readonly Reply[]): Pick<Cursor, 'encoded' | 'starts'> {
+  const writer = new ReplyWriter();
+  const starts = Uint32Array.from(rows, (row) => {
+    const start = writer.length;
+    writer.write(row, 2);
+    return start;
+  });
+  // A copy of its own keeps neither the writer's spare room nor a shared pool alive.
+  const encoded = Buffer.alloc(writer.length);
+  encoded.set(writer.view());
+  return { encoded, starts };
+}
+
+/** A row that has come in RESP2 is a list of its names and values. */
+function asMap(row: Reply): MapReply {
+  if (row instanceof MapReply) return row;
+  const items = listIn(row);
+  return new MapReply(
+    Array.from({ length: items.length / 2 }, (_, i) => [
+      items[2 * i] ?? null,
+      items[2 * i + 1] ?? null,
+    ]),
+  );
+}
