@@ -16,6 +16,7 @@ export type SchemaName =
   | 'partDetail'
   | 'searchPart'
   | 'aggregatePart'
+  | 'hybridPart'
   | 'infoPart'
   | 'tagsPart'
   | 'statisticsPart'

@@ -1,5 +1,6 @@
 import { type FeatureLevel, FOURTH_LEVEL, NEWEST_LEVEL } from '../../base/feature-level.ts';
 import { Aggregation } from '../../search/aggregate/aggregation.ts';
+import { HybridSearch } from '../../search/hybrid/hybrid-search.ts';
 import type { IndexRead } from '../../search/index-read.ts';
 import { InfoRead } from '../../search/info.ts';
 import { SearchRead } from '../../search/search-read.ts';
@@ -13,6 +14,7 @@ const READERS: ReadonlyMap<string, Reader> = new Map<string, Reader>([
   ['ft.info', (words, level) => new InfoRead(words, level)],
   ['ft.tagvals', (words) => new TagValuesRead(words)],
   ['ft.aggregate', (words) => new Aggregation(words)],
+  ['ft.hybrid', (words) => new HybridSearch(words)],
 ]);
 
 /** As in release 0.3, at feature level 3 any other command than FT.INFO is a search. */

@@ -51,6 +51,19 @@ const ftAggregate: DataCommand = searchCommand({
   read: (words) => indexRead('ft.aggregate', words),
 });
 
+const ftHybrid: DataCommand = searchCommand({
+  ...ON_CONTENTS,
+  name: 'ft.hybrid',
+  level: FOURTH_LEVEL,
+  arity: -7,
+  since: '8.4.0',
+  summary: 'Merges the best matches of a text query and of a vector query.',
+  complexity: 'That of both queries',
+  syntax:
+    'index SEARCH query VSIM field parameter [KNN count K k | RANGE count RADIUS radius] [FILTER query] [COMBINE <RRF | LINEAR> count name value [name value ...]] [step ...] PARAMS count name value [name value ...]',
+  read: (words) => indexRead('ft.hybrid', words),
+});
+
 const ftInfo: DataCommand = levelledCommand({
   ...ON_CONTENTS,
   name: 'ft.info',
@@ -80,6 +93,7 @@ export const searchCommands: readonly Command[] = [
   ftAlter,
   ftSearch,
   ftAggregate,
+  ftHybrid,
   ftInfo,
   ftTagVals,
   ftDropIndex,

@@ -139,3 +139,6 @@ export const AGGREGATE_PART: Schema = nullable(
     nearest: nullable(tuple({ ...INTEGER, minimum: 0 }, STRING)),
   }),
 );
+export const HYBRID_PART: Schema = nullable(
+  object({ ...INDEX, ...fields(WIRE_ROWS, 'text vector'), seed: COUNT }),
+);

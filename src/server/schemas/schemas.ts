@@ -27,6 +27,7 @@ import {
 import {
   AGGREGATE_PART,
   GROUP_IDENTITY,
+  HYBRID_PART,
   INFO_PART,
   PART_DETAIL,
   QUERY_STATISTICS,
@@ -248,6 +249,7 @@ export const SCHEMAS: Readonly<Record<SchemaName, Schema>> = {
   partDetail: PART_DETAIL,
   searchPart: SEARCH_PART,
   aggregatePart: AGGREGATE_PART,
+  hybridPart: HYBRID_PART,
   infoPart: INFO_PART,
   tagsPart: TAGS_PART,
   statisticsPart: STATISTICS_PART,
