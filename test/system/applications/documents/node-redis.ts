@@ -46,6 +46,35 @@ async function search({ json, ft }: Client, index: string, n: number): Promise<v
   assert.equal(Number((await ft.info(index)).num_docs), 2 * n);
 }
 
+async function aggregate({ ft }: Client, index: string, n: number): Promise<void> {
+  const first = await ft.aggregateWithCursor(index, '*', {
+    STEPS: [
+      {
+        type: 'GROUPBY',
+        properties: '@color',
+        REDUCE: { type: 'MAX', property: '@price', AS: 'most' },
+      },
+      { type: 'SORTBY', BY: '@color' },
+    ],
+    COUNT: 1,
+  });
+  const rest = await ft.cursorRead(index, first.cursor, { COUNT: 2 });
+  assert.deepEqual(
+    [...first.results, ...rest.results].map(({ color, most }) => [color, most, rest.cursor]),
+    ['blue', 'red'].map((color) => [color, `${n}`, 0]),
+  );
+  const { results } = await ft.hybrid(index, {
+    SEARCH: { query: `@color:{red} @price:[${n} ${n}]` },
+    VSIM: { field: '@at', vector: '$at', method: { type: 'KNN', K: 1 }, FILTER: '@color:{blue}' },
+    COMBINE: { method: { type: 'LINEAR', ALPHA: 0, BETA: 1 } },
+    PARAMS: { at: Buffer.from(Float32Array.of(n, 2).buffer) },
+  });
+  assert.deepEqual(results, [
+    { __key: `${index}:blue${n}`, __score: '0.2' },
+    { __key: `${index}:red${n}`, __score: '0' },
+  ]);
+}
+
 async function filter({ bf }: Client, key: string, n: number): Promise<void> {
   assert.deepEqual(await bf.mAdd(key, [`${n}`, '1']), [true, false]);
   assert.deepEqual(await bf.mExists(key, [`${n}`, `${n + 1}`]), [true, false]);
@@ -78,6 +107,7 @@ export function moduleCalls(RESP: 2 | 3): Program {
     return async (n) => {
       await edit(client, `cart${RESP}`, n);
       await search(client, index, n);
+      await aggregate(client, index, n);
       await filter(client, `seen${RESP}`, n);
     };
   };
