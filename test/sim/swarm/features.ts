@@ -25,6 +25,7 @@ import { crossBank } from './clients/cross-group/bank.ts';
 import { crossBatches, crossFlushes } from './clients/cross-group/batches.ts';
 import { archive, standby } from './clients/cross-group/copies.ts';
 import { crossDeadlines } from './clients/cross-group/deadlines.ts';
+import { crossText } from './clients/cross-group/full-text.ts';
 import { crossLeases } from './clients/cross-group/leases.ts';
 import { longPipelines } from './clients/cross-group/long-pipelines.ts';
 import { crossMessages } from './clients/cross-group/messages.ts';
@@ -78,7 +79,16 @@ import { SETTINGS as GENERAL_SETTINGS } from './settings.ts';
 export const SETTINGS = [...GENERAL_SETTINGS, ...DEPLOYMENTS.settings, ADVANCE_SETTING];
 
 const CROSS_GROUP: readonly Feature[] = [
-  ...[crossBank, crossBatches, crossFlushes, crossTokens, crossQueues, crossSearch, autoPlacement],
+  ...[
+    crossBank,
+    crossBatches,
+    crossFlushes,
+    crossTokens,
+    crossQueues,
+    crossSearch,
+    crossText,
+    autoPlacement,
+  ],
   ...[crossPipelines, longPipelines, crossMessages, crossDeadlines, crossFamilies, crossModelled],
   ...[crossReplies, crossLeases, crossVisitors],
   subscribers,
