@@ -58,12 +58,13 @@ function fromHash(pairs) {
 }
 
 /** Reads the documents by other commands, in the order of their keys. */
-export function scan(call, on: string) {
+export function scan(call, on: string, versionOf = (_key: string) => 0) {
   return call('KEYS', 'd:*')
     .sort()
     .filter((key) => call('TYPE', key) === (on === 'HASH' ? 'hash' : 'ReJSON-RL'))
     .map((key) => ({
       key,
+      version: versionOf(key),
       ...(on === 'HASH' ? fromHash(call('HGETALL', key)) : JSON.parse(call('JSON.GET', key))),
     }))
     .filter(({ n }) => n !== 'many');
@@ -115,7 +116,8 @@ function sorted(documents, by, direction = 1) {
   return [...having, ...documents.filter((d) => d[by] === undefined)];
 }
 
-export function randomSearch(random: Prng, on: string) {
+/** At feature level 3, keys break ties. Later the order of writing does, and all scores are made equal. */
+export function randomSearch(random: Prng, on: string, level = 4) {
   const origin = point(random);
   const [text, matches] = filter(random, origin, 3);
   const k = random.chance(0.3) ? random.below(12) : null;
@@ -125,6 +127,9 @@ export function randomSearch(random: Prng, on: string) {
   const words = ['FT.SEARCH', on, k === null ? text : `(${text})=>[KNN ${k} @v $v]`, 'NOCONTENT'];
   words.push('LIMIT', `${offset}`, `${limit}`, 'PARAMS', '2', 'v', blob(origin), 'DIALECT', '2');
   if (by !== null) words.push('SORTBY', by, direction > 0 ? 'ASC' : 'DESC');
+  if (level > 3) words.push('SCORER', 'DOCSCORE');
+  const inWrittenOrder = (documents, sign) =>
+    level > 3 ? sorted(sorted(documents, 'key'), 'version', sign) : sorted(documents, 'key');
   const expected = (documents) => {
     let found = documents.filter(matches);
     if (k !== null) {
@@ -133,7 +138,8 @@ export function randomSearch(random: Prng, on: string) {
         .map((d) => ({ ...d, far: distance(d.v, origin) }));
       found = sorted(measured, 'far').slice(0, k);
     }
-    if (by !== null) found = sorted(sorted(found, 'key'), by, direction);
+    if (by !== null) found = sorted(inWrittenOrder(found, direction), by, direction);
+    else if (k === null) found = inWrittenOrder(found, 1);
     return [found.length, ...found.slice(offset, offset + limit).map(({ key }) => key)];
   };
   return { words, expected };

@@ -54,8 +54,8 @@ t.test('tags follow SEPARATOR, CASESENSITIVE and INDEXEMPTY', async (t) => {
 t.test('words skip stop words, and in dialect 1 share their field', async (t) => {
   const { keys } = indexed('SCHEMA x TEXT y TEXT', 'HSET a x the.user-1', 'HSET b x user y 1');
   t.equal(keys('@x:(the user 1)'), 'a');
-  t.equal(keys("(@x:'us* 1')"), 'a');
-  t.same([keys('@x:user 1'), keys('@x:user 1', 'DIALECT', '2')], ['a', 'ab']);
+  t.equal(keys("(@y:'1')"), 'b');
+  t.same([keys('@y:1 user'), keys('@y:1 user', 'DIALECT', '2')], ['', 'b']);
   t.same(
     [keys('the'), keys('the user', 'NOSTOPWORDS'), keys('1', 'INFIELDS', '1', 'y')],
     ['', '', 'b'],
@@ -181,24 +181,21 @@ t.test('a batch of DD spares a key that is no document any more', async (t) => {
 });
 
 t.test('errors have the texts that applications match, or name what is unsupported', async (t) => {
-  const { run, keys } = indexed('SCHEMA w TEXT n NUMERIC');
+  const { run } = indexed('SCHEMA w TEXT n NUMERIC');
   for (const [line, error] of [
     ['FT.CREATE i SCHEMA t TAG', /^Index already exists$/],
     ['FT.DROPINDEX j', /^Unknown index name$/],
     ['FT.SEARCH j *', /no such index/],
     ['FT.SEARCH i @n:[1', /^Syntax error/],
-    ['FT.SEARCH i @n:{1}', /Expected a TAG field/],
-    ['FT.SEARCH i @x:{1}', /Unknown field `x`/],
-    ['FT.SEARCH i %word%', /fuzzy .* not supported/],
-    ['FT.SEARCH i * HIGHLIGHT', /HIGHLIGHT is not supported/],
+    ['FT.SEARCH i @n:{1} DIALECT 2', /^Expected a TAG field at offset 0 near n$/],
+    ['FT.SEARCH i @x:{1} DIALECT 2', /^Unknown field at offset 0 near x$/],
+    ['FT.SEARCH i * SCORER mine', /^No such scorer mine$/],
+    ['FT.SEARCH i * SUMMARIZE', /SUMMARIZE is not supported/],
     ['FT.CREATE j SCHEMA w TEXT PHONETIC dm:en', /PHONETIC is not supported/],
     ['FT.CREATE j ON JSON SCHEMA $[ TAG', /Invalid JSONPath/],
-    ['FT.AGGREGATE i *', /FT.AGGREGATE.*Not supported/],
+    ['FT.SPELLCHECK i x', /FT.SPELLCHECK.*Not supported/],
   ])
     t.match(run(line).error, error);
-  t.match(keys('"two words"'), /phrase is not supported/);
-  t.match(keys('aa '.repeat(10_000)), /limited to 8192 conditions/);
-  t.match(keys('('.repeat(100_000)), /nested more than/);
   t.same(run('FT._LIST'), ['i']);
 });
 

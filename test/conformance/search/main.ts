@@ -1,12 +1,14 @@
 /**
- * Random searches in balsa and in Redis 8 with RediSearch. Their replies must agree, but for the differences in
+ * Random searches and aggregations in balsa and in Redis 8 with RediSearch. Their replies must agree, but for the differences in
  * `differences.ts`. MODULE=path of the module, COMMANDS=n, SEED=n.
  */
 import { Prng } from '../../../src/base/prng.ts';
 import { RedisServer } from '../../commands/redis-server.ts';
+import { pick } from '../../search/model.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
 import { redis8 } from '../../support/redis-8.ts';
 import { SEED } from '../../support/seed.ts';
+import { normalizedRows, randomAggregation } from './aggregations.ts';
 import { dataset, INDEX } from './dataset.ts';
 import { DEPENDS_ON_NEIGHBOURS, differenceOf, reasonFor } from './differences.ts';
 import { randomOptions, randomQuery } from './queries.ts';
@@ -72,11 +74,28 @@ async function search(): Promise<void> {
   );
 }
 
+async function aggregate(): Promise<void> {
+  const query = pick(random, [
+    '*',
+    '@color:{red | blue}',
+    '@price:[0 10]',
+    '-@tags:{sale}',
+    'shoe',
+  ]);
+  const words = [query, ...randomAggregation(random, query)];
+  const replies = (await both([['FT.AGGREGATE', INDEX, ...words]])).map(([reply]) => reply);
+  const [ours, theirs] = replies.map((reply) => JSON.stringify(normalizedRows(words, reply)));
+  if (count(ours === theirs ? 'aggregations agree' : 'UNEXPLAINED aggregation'))
+    console.log(
+      `${words.join(' ')}\n  balsa ${ours.slice(0, 400)}\n  Redis ${theirs.slice(0, 400)}`,
+    );
+}
+
 try {
   for (let done = 0; done < COMMANDS; done++) {
     if (done % COMMANDS_PER_DATASET === 0)
       await both([['FLUSHALL'], ...dataset(random, 30 + random.below(300))]);
-    await search();
+    await (done % 4 === 0 ? aggregate() : search());
   }
 } finally {
   redis.stop();

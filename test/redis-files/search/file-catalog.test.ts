@@ -90,11 +90,11 @@ t.test(
 t.test('an index that balsa lacks is refused by name, or left out on request', async (t) => {
   const bytes = rediSearchFile(
     26,
-    savedIndex('heavy', ['t\0', 0, 1, 0, UNSORTED, 0, [5]]),
+    savedIndex('heavy', ['t\0', 0, 1, 8, UNSORTED, 0, [5]]),
     savedIndex('i'),
   );
   t.throws(() => imported(bytes), {
-    message: /"heavy".*WEIGHT.*--skip-unsupported.*replica-search-indexes/,
+    message: /"heavy".*PHONETIC.*--skip-unsupported.*replica-search-indexes/,
   });
   t.match(definitions(bytes, { skipsUnsupported: true }), [/^i-alias/, /^i:/]);
   t.same(definitions(bytes, { ignoresIndexes: true }), []);

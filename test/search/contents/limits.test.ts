@@ -76,7 +76,7 @@ t.test('the indexes of one entry share the limit, whatever a node has indexed', 
     // A long key is the cheapest way to a heavy index.
     h.call('HSET', 'k'.repeat(4_000_000), 't', 'a');
     const indexes = names.map((name) => indexesOf(h.keyspace).find(name));
-    for (const index of indexes.slice(30, prebuilt)) index.step();
+    for (const index of indexes.slice(30, prebuilt)) index.catchUp(MIN_ENTRY_BYTES, Infinity);
     const search = (name) => h.call('FT.SEARCH', name, '@t:{b}', 'NOCONTENT');
     beginEntry(h.budget, h.keyspace);
     for (let i = 0; i < 40; i++) search('i0');

@@ -49,22 +49,25 @@ function change(random: Prng, nodes: Harness[], keys: number): void {
   indexesOf(nodes[1].keyspace).clear();
 }
 
-for (const [keys, perRound] of [
-  [40, 5],
-  [1200, 80],
+for (const [keys, perRound, level] of [
+  [40, 5, 3],
+  [40, 5, 4],
+  [1200, 80, 4],
 ])
   t.test(
-    `random queries on ${keys} keys agree with a scan, and cost the same on a rebuilt index`,
+    `random queries on ${keys} keys at level ${level} agree with a scan, and cost the same on a rebuilt index`,
     async (t) => {
       const random = new Prng(keys, SEED);
       const nodes = [new Harness(), new Harness()];
+      for (const { keyspace } of nodes) keyspace.level = level;
+      const versionOf = (key) => nodes[0].keyspace.database(0).version(key);
       let found = 0;
       for (let done = 0; done < CASES; done += perRound) {
         change(random, nodes, keys);
         const on = pick(random, TYPES);
-        const documents = scan((...words) => nodes[0].call(...words), on);
+        const documents = scan((...words) => nodes[0].call(...words), on, versionOf);
         for (let i = 0; i < perRound; i++) {
-          const { words, expected } = randomSearch(random, on);
+          const { words, expected } = randomSearch(random, on, level);
           const reply = expected(documents);
           for (const node of nodes)
             deepStrictEqual({ words, reply: node.call(...words) }, { words, reply });

@@ -137,10 +137,20 @@ t.test('three groups answer like a scan on both ports, also while slots move', a
     Array.from({ length: 150 }, (_, i) => randomWrite(random, `d:${i}`)),
   );
   const documents = scan((...command) => client.call(...command), 'HASH');
+  // A move writes keys anew, so their order is read each time.
+  const versionOf = ({ key }) => {
+    const { keyspace } =
+      [0, 1, 2]
+        .map((group) => s.leader(group).server.node.replica)
+        .find(({ keyspace: { slots } }) => slots.serves(slots.slotOf(0, key))) ?? {};
+    return keyspace?.database(0).version(key);
+  };
   for (let i = 0; i < 45; i++) {
     if (i === 9) connect(s.leader(0)).send('RAFT.SLOTS', 'MOVE', s.id(2), '0-3000');
     const { words, expected } = randomSearch(random, 'HASH');
-    deepStrictEqual([words, clients[i % 3].call(...words)], [words, expected(documents)]);
+    const now = () => expected(documents.map((one) => ({ ...one, version: versionOf(one) })));
+    const [before, reply, after] = [now(), clients[i % 3].call(...words), now()];
+    deepStrictEqual([words, reply], [words, text(reply) === text(before) ? before : after]);
   }
   t.ok(s.view(s.leader(2)).serves(0), 'slots have moved');
   t.equal(client.call('FT.INFO', 'HASH')[9], documents.length);

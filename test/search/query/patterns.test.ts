@@ -1,0 +1,42 @@
+import { deepStrictEqual } from 'node:assert';
+import t from 'tap';
+import { Prng } from '../../../src/base/prng.ts';
+import { Budget } from '../../../src/budget/budget.ts';
+import { fittingTerms } from '../../../src/search/query/patterns.ts';
+import { exactly } from '../../../src/search/query/syntax.ts';
+import { Dictionary } from '../../../src/search/tables/dictionary.ts';
+import { utf8 } from '../../conformance/search/dataset.ts';
+import { SEED } from '../../support/seed.ts';
+import { pick } from '../model.ts';
+
+function distance(a: string, b: string): number {
+  if (a === '' || b === '') return a.length + b.length;
+  const [x, y] = [a.slice(1), b.slice(1)];
+  return a[0] === b[0]
+    ? distance(x, y)
+    : 1 + Math.min(distance(x, b), distance(a, y), distance(x, y));
+}
+
+t.test('fuzzy words and wildcards find what a comparison with every term finds', async (t) => {
+  const random = new Prng(1, SEED);
+  const word = (letters) =>
+    Array.from({ length: random.below(6) }, () => pick(random, letters)).join('');
+  const terms = [...new Set(Array.from({ length: 200 }, () => word([...'abé€'])))].sort();
+  const dictionary = new Dictionary({ bytes: 0 });
+  for (const term of terms) dictionary.intern(utf8(term));
+  const find = (text, more) =>
+    Array.from(fittingTerms(dictionary, { ...exactly(utf8(text)), ...more }, new Budget()), (id) =>
+      dictionary.text(id),
+    );
+  let found = 0;
+  for (let i = 0; i < 100; i++) {
+    const [text, edits, glob] = [word([...'abé€']), 1 + (i % 3), word([...'abé*?'])];
+    const similar = terms.filter((term) => distance(term, text) <= edits).map(utf8);
+    deepStrictEqual([text, find(text, { edits })], [text, similar]);
+    const pattern = new RegExp(`^${glob.replaceAll('?', '.').replaceAll('*', '.*')}$`);
+    const fitting = terms.filter((term) => pattern.test(term)).map(utf8);
+    deepStrictEqual([glob, find(glob, { hasWildcards: true })], [glob, fitting]);
+    found += Math.min(similar.length, fitting.length, 1);
+  }
+  t.ok(found > 30);
+});
