@@ -18,7 +18,7 @@ const RULES: Readonly<Record<string, string>> = {
   payload_field: '',
   indexes_all: 'false',
 };
-/** The same of a field. NOSTEM and UNF are not compared, because servers add them unasked. */
+/** The same of a field. UNF is not compared, because servers add it unasked. */
 const FIELD_VALUES: readonly string[] = [
   'SEPARATOR',
   'WEIGHT',
@@ -34,6 +34,8 @@ const FIELD_FLAGS: readonly string[] = [
   'INDEXEMPTY',
   'INDEXMISSING',
 ];
+/** Compared only if both servers tell it: below feature level 4, balsa gives every text NOSTEM. */
+const STEMMING = 'stemming of field';
 /** A field begins with its identifier, name and type, each after a label. */
 const FIELD_HEAD = 6;
 /** While an index is built, as after an import, FT.INFO waits some seconds and then answers LOADING. */
@@ -109,6 +111,8 @@ function definitionOf(info: ReadonlyMap<string, Reply>): Definition {
     );
     const flags = FIELD_FLAGS.filter((flag) => words.includes(flag));
     definition.set(`field ${quoted(name)}`, [identifier, type, ...values, ...flags].join(' '));
+    if (type === 'TEXT' && info.has('Index Errors'))
+      definition.set(`${STEMMING} ${quoted(name)}`, words.includes('NOSTEM') ? 'off' : 'on');
   }
   return definition;
 }
@@ -131,7 +135,9 @@ export async function indexDifferences(a: Indexes, b: Indexes): Promise<string[]
       lines.push(`${what}: missing on ${(first === undefined ? a : b).name}`);
       continue;
     }
-    const aspect = [...namesIn(first, second)].find((one) => first.get(one) !== second.get(one));
+    const aspect = [...namesIn(first, second)]
+      .filter((one) => !one.startsWith(STEMMING) || (first.has(one) && second.has(one)))
+      .find((one) => first.get(one) !== second.get(one));
     if (aspect !== undefined)
       lines.push(`${what}, ${aspect}: ${how(first.get(aspect), second.get(aspect))}`);
   }

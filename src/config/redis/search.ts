@@ -2,7 +2,7 @@ import type { Parameter } from '../parameter.ts';
 import { because, int, long, no, oneOf, refused, text, warned, yes } from './shapes.ts';
 
 const NEVER_PARTIAL = 'a search is limited by steps, and fails instead of returning a part';
-const ALL_PREFIXES = 'a prefix matches all tags that begin with it';
+const ALL_PREFIXES = 'a prefix matches all words and tags that begin with it';
 
 /** The parameters of Redis's search module. */
 export const SEARCH_PARAMETERS: readonly Parameter[] = [
@@ -15,17 +15,17 @@ export const SEARCH_PARAMETERS: readonly Parameter[] = [
   warned(long('search-min-prefix', 2, 1), ALL_PREFIXES),
   warned(long('search-max-aggregate-results', -1, -1), 'give LIMIT in the aggregation'),
   refused(text('search-ext-load'), 'score the results in the client'),
-  ...because('balsa has no full-text search and no aggregation', [
-    long('search-cursor-reply-threshold', 1),
+  warned(long('search-min-stem-len', 4), 'words of four bytes or more are stemmed'),
+  warned(long('search-multi-text-slop', 100), 'the elements of an array stand 100 words apart'),
+  ...because('balsa has no phonetic matching and no Chinese', [
     long('search-min-phonetic-term-len', 3),
-    long('search-min-stem-len', 4),
-    long('search-multi-text-slop', 100),
     text('search-friso-ini'),
   ]),
   ...because("specific to the threads and indexes of Redis's search module", [
     long('search-bg-index-sleep-gap', 100),
     long('search-bg-index-sleep-duration-us', 1),
     long('search-conn-per-shard', 0),
+    long('search-cursor-reply-threshold', 1),
     long('search-fork-gc-clean-threshold', 100),
     long('search-fork-gc-retry-interval', 5),
     long('search-fork-gc-run-interval', 30),

@@ -1,6 +1,7 @@
 import type { Budget } from '../../budget/budget.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
+import type { SearchContext } from '../context.ts';
 import { excerpt } from '../errors.ts';
 import type { IndexHead, IndexRead } from '../index-read.ts';
 import { Matches } from '../query/matches.ts';
@@ -13,7 +14,7 @@ import { malformed } from './reducers/accumulator.ts';
 import { aggregateReply, rowReplies } from './reply.ts';
 import { AggregateRequest } from './request.ts';
 import type { Row, Run } from './row.ts';
-import { type AggregateContext, DocumentRun, merging } from './runs.ts';
+import { DocumentRun, merging } from './runs.ts';
 
 /** What a plan must know of the query. The merging node learns it from the groups, and parses no query. */
 interface Yields {
@@ -48,13 +49,13 @@ export class Aggregation implements IndexRead<AggregatePart> {
     this.unknownIndex = `No such index ${excerpt(request.index)}`;
   }
 
-  reply(index: SearchIndex, context: AggregateContext): Reply {
+  reply(index: SearchIndex, context: SearchContext): Reply {
     const { plan, run, count } = this.#start(index, context);
     const pipeline = new Pipeline(plan, run, this.#request.countsFiltered);
     return this.#reply(pipeline.whole(run.rows(), count), pipeline, plan, run);
   }
 
-  part(index: SearchIndex, context: AggregateContext): AggregatePart {
+  part(index: SearchIndex, context: SearchContext): AggregatePart {
     const { plan, run, count, yields } = this.#start(index, context);
     const part = new Pipeline(plan, run, this.#request.countsFiltered).part(run.rows(), count);
     return { ...part, ...yields, seed: run.random.uint32() };
@@ -71,7 +72,7 @@ export class Aggregation implements IndexRead<AggregatePart> {
 
   #start(
     index: SearchIndex,
-    context: AggregateContext,
+    context: SearchContext,
   ): { plan: Plan; run: DocumentRun; count: number; yields: Yields } {
     const { query, countsFiltered } = this.#request;
     const matches = new Matches(index, query, context);

@@ -19,11 +19,6 @@ const ROW_STEPS = 400;
 const DOCUMENT_STEPS = 1000;
 const CELL_STEPS = 10;
 
-/** RANDOM_SAMPLE draws from the command's generator, which is the same on all nodes that run a script. */
-export interface AggregateContext extends SearchContext {
-  random(): Prng;
-}
-
 /**
  * Runs a merge, whose rows have all their values. It may take the memory that a read has on the smallest
  * heap. No command is running then, so nobody else turns an overspent budget into a reply.
@@ -55,7 +50,7 @@ export class DocumentRun implements Run {
   constructor(
     source: { readonly matches: Matches; readonly documents: Int32Array; readonly dialect: number },
     inputs: readonly (Input | null)[],
-    context: AggregateContext,
+    context: SearchContext,
   ) {
     this.meter = new RowMeter(context.budget);
     this.random = context.random();

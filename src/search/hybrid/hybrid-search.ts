@@ -6,11 +6,12 @@ import { KEY, Properties, SCORE } from '../aggregate/properties.ts';
 import { malformed } from '../aggregate/reducers/accumulator.ts';
 import { rowReplies } from '../aggregate/reply.ts';
 import type { Row, Run } from '../aggregate/row.ts';
-import { type AggregateContext, DocumentRun, merging } from '../aggregate/runs.ts';
+import { DocumentRun, merging } from '../aggregate/runs.ts';
 import { ROW_BYTES } from '../aggregate/sorting.ts';
 import type { StepSyntax } from '../aggregate/steps.ts';
 import { receiveRows, sendRows, type WireRow, WireWriter } from '../aggregate/wire.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
+import type { SearchContext } from '../context.ts';
 import { excerpt, refuse } from '../errors.ts';
 import type { IndexHead, IndexRead } from '../index-read.ts';
 import { Matches } from '../query/matches.ts';
@@ -64,13 +65,13 @@ export class HybridSearch implements IndexRead<HybridPart> {
     this.unknownIndex = `No such index ${excerpt(request.index)}`;
   }
 
-  reply(index: SearchIndex, context: AggregateContext): Reply {
+  reply(index: SearchIndex, context: SearchContext): Reply {
     const planned = this.#plan(index.schema, context.budget);
     const { run, candidates } = this.#search(index, planned, context);
     return this.#reply(planned, candidates, run);
   }
 
-  part(index: SearchIndex, context: AggregateContext): HybridPart {
+  part(index: SearchIndex, context: SearchContext): HybridPart {
     const planned = this.#plan(index.schema, context.budget);
     const { run, candidates } = this.#search(index, planned, context);
     const writer = new WireWriter(run.meter);
@@ -119,7 +120,7 @@ export class HybridSearch implements IndexRead<HybridPart> {
   #search(
     index: SearchIndex,
     { plan, slots }: HybridPlan,
-    context: AggregateContext,
+    context: SearchContext,
   ): { run: Run; candidates: Candidates } {
     const request = this.#request;
     const matches = new Matches(index, request.text, context);
