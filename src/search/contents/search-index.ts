@@ -75,6 +75,12 @@ export class SearchIndex implements Meter {
   #level = 0;
   /** The number of documents by state. */
   readonly #counts: Map<number, number> = new Map();
+  /** Their sums for the slots that the group serves by this map. */
+  #served: { readonly slots: Keyspace['slots']; documents: number; failures: number } = {
+    slots: null,
+    documents: 0,
+    failures: 0,
+  };
   /** When a document or one of its fields expires. That may be long before an entry deletes it. */
   readonly #deadlines: Postings = new Postings(this);
   /** Keys to look at again, each with the entry that changed it. */
@@ -260,21 +266,27 @@ export class SearchIndex implements Meter {
 
   /** Removes the others in place. */
   keepVisible(documents: Int32Array): Int32Array {
-    const areAllVisible =
-      documents.length > this.#counts.size && this.count().documents === this.keys.size;
-    return areAllVisible ? documents : retain(documents, this.isVisible);
+    return this.count().documents === this.keys.size
+      ? documents
+      : retain(documents, this.isVisible);
   }
 
   /** In the slots that this group serves. */
   count(): { documents: number; failures: number } {
     const { slots } = this.#keyspace;
-    const counts = { documents: 0, failures: 0 };
-    this.#counts.forEach((count, state) => {
-      if (slots?.serves((state % FAILED) - 1) === false) return;
-      if (state < FAILED) counts.documents += count;
-      else counts.failures += count;
-    });
-    return counts;
+    if (this.#served.slots !== slots) {
+      this.#served = { slots, documents: 0, failures: 0 };
+      this.#counts.forEach((count, state) => {
+        this.#countServed(state, count);
+      });
+    }
+    return { documents: this.#served.documents, failures: this.#served.failures };
+  }
+
+  #countServed(state: number, more: number): void {
+    if (state === 0 || this.#served.slots?.serves((state % FAILED) - 1) === false) return;
+    if (state < FAILED) this.#served.documents += more;
+    else this.#served.failures += more;
   }
 
   document(key: string): Document {
@@ -371,6 +383,8 @@ export class SearchIndex implements Meter {
     const old = this.#states.get(document);
     if (old === state) return;
     this.#states.set(document, state);
+    this.#countServed(old, -1);
+    this.#countServed(state, 1);
     if (old !== 0) this.#counts.set(old, (this.#counts.get(old) ?? 0) - 1);
     if (state !== 0) this.#counts.set(state, (this.#counts.get(state) ?? 0) + 1);
   }

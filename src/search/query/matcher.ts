@@ -10,7 +10,14 @@ import type { Postings, Range } from '../tables/postings.ts';
 import type { Span } from '../tables/sorted-ids.ts';
 import { fittingTerms } from './patterns.ts';
 import type { Filter, Intersection, Origin, TermPattern, TextFilter } from './syntax.ts';
-import { documentsWith, prefersRecords, TextTerms, wordsOf } from './text-terms.ts';
+import {
+  documentsWith,
+  keepWith,
+  pairTest,
+  prefersRecords,
+  TextTerms,
+  wordsOf,
+} from './text-terms.ts';
 import { WordHits } from './word-hits.ts';
 
 /** A term's postings take two binary searches to find. Testing so many documents takes as long. */
@@ -99,8 +106,7 @@ export class Matcher {
       case 'text':
         return this.#text([filter]);
       case 'or':
-        if (filter.parts.length > 0 && filter.parts.every((part) => part.kind === 'text'))
-          return this.#text(filter.parts);
+        if (isOnlyText(filter)) return this.#text(textsOf(filter));
         return this.#union(filter.parts.map((part) => this.#plan(part)));
       case 'not': {
         const part = this.#plan(filter.part);
@@ -197,8 +203,21 @@ export class Matcher {
   #intersection(filter: Intersection): Plan {
     const all = intersection(filter.parts.map((part) => this.#plan(part)));
     if (filter.slop === undefined) return all;
+    const { text } = this.#index;
+    const firstTwo = filter.parts.slice(0, 2).filter((part) => part.kind === 'text');
+    const mayHave =
+      text !== null && filter.slop === 0 && filter.isInOrder === true
+        ? pairTest(
+            text,
+            firstTwo.map((part) => this.termsOf(part)),
+            this.#budget,
+          )
+        : null;
     const keepNear = (documents: Int32Array): Int32Array =>
-      retain(documents, (document) => this.hitsIn(document)?.keepsSlop(filter) ?? true);
+      retain(
+        mayHave === null ? documents : retain(documents, mayHave),
+        (document) => this.hitsIn(document)?.keepsSlop(filter) ?? true,
+      );
     return {
       cost: all.cost,
       list: () => keepNear(all.list()),
@@ -218,7 +237,7 @@ export class Matcher {
     };
     const narrow: Plan['narrow'] = (documents) => {
       if (text === null || !prefersRecords(text, documents.length * used.length, keys.size, cost))
-        return within(documents, list(), keys.lastId);
+        return keepWith(used, documents, keys.lastId);
       return retain(documents, (document) => {
         const words = wordsOf(text, document, this.#budget);
         return used.some((terms) => terms.firstIn(words) !== null);
@@ -300,4 +319,14 @@ function intersection(parts: readonly Plan[]): Plan {
     list: () => narrowByRest(first.list()),
     narrow: (documents) => narrowByRest(first.narrow(documents)),
   };
+}
+
+function isOnlyText(filter: Filter): boolean {
+  if (filter.kind !== 'or') return filter.kind === 'text';
+  return filter.parts.length > 0 && filter.parts.every(isOnlyText);
+}
+
+function textsOf(filter: Filter): TextFilter[] {
+  if (filter.kind === 'or') return filter.parts.flatMap(textsOf);
+  return filter.kind === 'text' ? [filter] : [];
 }

@@ -118,9 +118,32 @@ function similarTerms(
     }
     if (isNear && (rows[depth]?.[wanted.length] as number) <= edits) found.push(id);
     previous = term;
-    id = dictionary.firstFrom(isNear ? `${text}\0` : term.slice(0, depth).join('') + BEYOND);
+    const after = isNear ? `${text}\0` : nextHopeful(term, rows, wanted, edits);
+    id = dictionary.firstFrom(after);
   }
   return Int32Array.from(found);
+}
+
+/**
+ * The character of `term` behind the last row is too far. So all edits are used up, and only a character of
+ * the word can follow. Returns the first text from which on a term may be near again.
+ */
+function nextHopeful(
+  term: readonly string[],
+  rows: readonly (readonly number[])[],
+  wanted: readonly string[],
+  edits: number,
+): string {
+  const depth = rows.length - 1;
+  let next = BEYOND;
+  for (const [i, character] of wanted.entries())
+    if (
+      (rows[depth]?.[i] as number) <= edits &&
+      character > (term[depth] as string) &&
+      character < next
+    )
+      next = character;
+  return term.slice(0, depth).join('') + next;
 }
 
 function nextRow(above: readonly number[], wanted: readonly string[], character: string): number[] {

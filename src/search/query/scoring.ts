@@ -1,5 +1,6 @@
 import type { Budget } from '../../budget/budget.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
+import type { Column } from '../tables/column.ts';
 import { Scratch } from '../tables/scratch.ts';
 import type { Matcher } from './matcher.ts';
 import type { QueryOptions } from './options.ts';
@@ -56,6 +57,10 @@ export class Scoring {
   readonly #scorer: Scorer;
   readonly #corpus: Corpus;
   readonly #root: ScoreNode | null;
+  readonly #lengths: Column | null;
+  /** The documents whose places are in the scratch. */
+  #placed: Int32Array = new Int32Array(0);
+  #places: Int32Array = this.#placed;
 
   private constructor(parts: Parts, scorer: Scorer, statistics: Statistics) {
     const { documents, length } = statistics;
@@ -65,6 +70,7 @@ export class Scoring {
     this.#options = parts.options;
     this.#scorer = scorer;
     this.#corpus = { documents, averageLength: length / (documents || 1) };
+    this.#lengths = parts.index.text?.lengths ?? null;
     this.#root = scoreTree(parts.filter, statistics);
   }
 
@@ -78,7 +84,12 @@ export class Scoring {
       return new Float64Array(documents.length);
     const statistics = options.statistics ?? statisticsOf(parts);
     if (scorer.needsWords && statistics.length === 0) return new Float64Array(documents.length);
-    return new Scoring(parts, scorer, statistics).#final(documents);
+    const scoring = new Scoring(parts, scorer, statistics);
+    try {
+      return scoring.#final(documents);
+    } finally {
+      scoring.#forgetPlaces();
+    }
   }
 
   #final(documents: Int32Array): Float64Array {
@@ -125,12 +136,15 @@ export class Scoring {
     return spread(positions.filter(({ length }) => length > 0)) || positions.length - 1;
   }
 
-  /** All of `documents` match the node, unless it is a term, which gives 0 for the others. */
+  /** All of `documents` match the node, unless it has only terms, which give 0 for the others. */
   #scores(node: ScoreNode, documents: Int32Array): Float64Array {
     const scores = new Float64Array(documents.length);
     this.#budget.spendSteps(documents.length * SCORE_STEPS);
-    if (node.kind === 'term') this.#scoreTerm(node, documents, scores);
-    else if (node.kind === 'and')
+    if (node.kind === 'term') {
+      this.#addTerm(node, documents, scores, false);
+      return scores;
+    }
+    if (node.kind === 'and')
       for (const part of node.parts) this.#add(part, documents, documents, scores);
     else if (node.kind === 'or')
       for (const part of node.parts) this.#addIfMatched(part, documents, scores, true);
@@ -150,8 +164,9 @@ export class Scoring {
     isUnion: boolean,
   ): void {
     if (node.kind === 'none') return;
-    const matching =
-      node.kind === 'term' ? documents : this.#matcher.narrow(node.filter, documents.slice());
+    const matching = hasOnlyTerms(node)
+      ? documents
+      : this.#matcher.narrow(node.filter, documents.slice());
     this.#add(node, matching, documents, into, isUnion && this.#scorer.takesBest === true);
   }
 
@@ -163,53 +178,74 @@ export class Scoring {
     into: Float64Array,
     takesBest = false,
   ): void {
+    if (node.kind === 'term') {
+      this.#addTerm(node, documents, into, takesBest);
+      return;
+    }
     const scores = this.#scores(node, some);
     for (let i = 0, place = 0; i < some.length; i++, place++) {
       while (documents[place] !== some[i]) place++;
-      const old = into[place] as number;
-      into[place] = takesBest ? Math.max(old, scores[i] as number) : old + (scores[i] as number);
+      into[place] = combined(into[place] as number, scores[i] as number, takesBest);
     }
   }
 
   #term(rarity: number, frequency: number, document: number): number {
-    const { text, schema } = this.#index;
-    const length = text === null ? 0 : text.lengths.get(document);
-    return this.#scorer.term(this.#corpus, rarity, schema.hasFrequencies ? frequency : 1, length);
+    const length = this.#lengths === null ? 0 : this.#lengths.get(document);
+    const counted = this.#index.schema.hasFrequencies ? frequency : 1;
+    return this.#scorer.term(this.#corpus, rarity, counted, length);
+  }
+
+  /** By document: its place among these, plus 1. */
+  #placesOf(documents: Int32Array): Int32Array {
+    if (this.#placed === documents) return this.#places;
+    this.#forgetPlaces();
+    const places = placeScratch.take(this.#index.keys.lastId + 1);
+    for (let i = 0; i < documents.length; i++) places[documents[i] as number] = i + 1;
+    this.#placed = documents;
+    this.#places = places;
+    return places;
+  }
+
+  #forgetPlaces(): void {
+    const placed = this.#placed;
+    const places = this.#places;
+    for (let i = 0; i < placed.length; i++) places[placed[i] as number] = 0;
   }
 
   /** Of the terms that fit a pattern, the first that a document has counts. */
-  #scoreTerm({ filter, counts }: TermNode, documents: Int32Array, scores: Float64Array): void {
+  #addTerm(node: TermNode, documents: Int32Array, into: Float64Array, takesBest: boolean): void {
+    const { filter, counts, weight } = node;
     const known = new Map<string, number>(counts);
     this.#budget.put(counts.length);
+    this.#budget.spendSteps(documents.length * SCORE_STEPS);
     const rarityOf = (term: string): number =>
       this.#scorer.rarity(this.#corpus, known.get(term) ?? 0);
-    if (filter.kind === 'text' && this.#scoresByRecords(filter, rarityOf, documents, scores))
-      return;
-    const places = placeScratch.take(this.#index.keys.lastId + 1);
-    for (let i = 0; i < documents.length; i++) places[documents[i] as number] = i + 1;
-    try {
-      for (const list of termLists(this.#index, this.#matcher, filter, this.#budget)) {
-        const rarity = rarityOf(list.text);
-        const found = list.read(documents);
-        for (let i = 0; i < found.count; i++) {
-          const document = found.documents[i] as number;
-          const place = places[document] as number;
-          if (place === 0) continue;
-          places[document] = 0;
-          scores[place - 1] = this.#term(rarity, found.frequencies?.[i] ?? 1, document);
-        }
+    const add = (place: number, rarity: number, frequency: number): void => {
+      const score = weight * this.#term(rarity, frequency, documents[place] as number);
+      into[place] = combined(into[place] as number, score, takesBest);
+    };
+    if (filter.kind === 'text' && this.#addByRecords(filter, documents, rarityOf, add)) return;
+    const places = this.#placesOf(documents);
+    const lists = termLists(this.#index, this.#matcher, filter, this.#budget);
+    const isScored = lists.length > 1 ? new Uint8Array(documents.length) : null;
+    for (const list of lists) {
+      const rarity = rarityOf(list.text);
+      const { documents: found, frequencies, count } = list.read(documents);
+      for (let i = 0; i < count; i++) {
+        const place = (places[found[i] as number] as number) - 1;
+        if (place === -1 || (isScored !== null && isScored[place] === 1)) continue;
+        if (isScored !== null) isScored[place] = 1;
+        add(place, rarity, frequencies === undefined ? 1 : (frequencies[i] as number));
       }
-    } finally {
-      for (let i = 0; i < documents.length; i++) places[documents[i] as number] = 0;
     }
   }
 
   /** Returns false if the posting lists are quicker. */
-  #scoresByRecords(
+  #addByRecords(
     filter: TextFilter,
-    rarityOf: (term: string) => number,
     documents: Int32Array,
-    scores: Float64Array,
+    rarityOf: (term: string) => number,
+    add: (place: number, rarity: number, frequency: number) => void,
   ): boolean {
     const { text, keys } = this.#index;
     if (text === null) return false;
@@ -224,8 +260,16 @@ export class Scoring {
       if (first === null) continue;
       const { rank, places } = first;
       rarities[rank] ??= rarityOf(dictionary.text(terms.ids[rank] as number));
-      scores[i] = this.#term(rarities[rank], terms.frequency(words, rank, places), document);
+      add(i, rarities[rank], terms.frequency(words, rank, places));
     }
     return true;
   }
+}
+
+function combined(sum: number, score: number, takesBest: boolean): number {
+  return takesBest ? Math.max(sum, score) : sum + score;
+}
+
+function hasOnlyTerms(node: ScoreNode): boolean {
+  return node.kind === 'term' || (node.kind === 'or' && node.parts.every(hasOnlyTerms));
 }

@@ -10,7 +10,7 @@ import { fittingTerms } from './patterns.ts';
 import { isExact, type TextFilter } from './syntax.ts';
 
 /** Steps for a posting, for a word of a document's record, and for finding that record. */
-const POSTING_STEPS = 15;
+const POSTING_STEPS = 10;
 const WORD_STEPS = 10;
 const RECORD_STEPS = 300;
 
@@ -26,6 +26,22 @@ export function prefersRecords(
 ): boolean {
   const perRecord = RECORD_STEPS + (WORD_STEPS * index.totalNumbers) / Math.max(all, 1);
   return documents * perRecord < postings * POSTING_STEPS;
+}
+
+/** A quick test that a document must pass to have a phrase with these first two words. Null: there is none. */
+export function pairTest(
+  index: TextIndex,
+  words: readonly TextTerms[],
+  budget: Budget,
+): ((document: number) => boolean) | null {
+  const [first, second] = words.map(({ ids, hasStems }) =>
+    ids.length === 1 && !hasStems ? ids[0] : undefined,
+  );
+  if (first === undefined || second === undefined || first === second) return null;
+  return (document) => {
+    budget.spendSteps(RECORD_STEPS + index.recordWords(document) * WORD_STEPS);
+    return index.hasPair(document, first, second);
+  };
 }
 
 export function wordsOf(index: TextIndex, document: number, budget: Budget): DocumentWords {
@@ -61,6 +77,32 @@ export function documentsWith(all: readonly TextTerms[], most: number, lastId: n
   return found.subarray(0, filled);
 }
 
+/** Keeps the documents with any of these terms, in place. */
+export function keepWith(
+  all: readonly TextTerms[],
+  documents: Int32Array,
+  lastId: number,
+): Int32Array {
+  const marks = markScratch.take(lastId + 1);
+  for (let i = 0; i < documents.length; i++) marks[documents[i] as number] = 1;
+  let kept = 0;
+  try {
+    for (const terms of all)
+      for (let rank = 0; rank < terms.ids.length; rank++) {
+        const found = terms.occurrences(rank);
+        for (let i = 0; i < found.count; i++) marks[found.documents[i] as number] = 0;
+      }
+  } finally {
+    for (let i = 0; i < documents.length; i++) {
+      const document = documents[i] as number;
+      documents[kept] = document;
+      kept += 1 - (marks[document] as number);
+      marks[document] = 0;
+    }
+  }
+  return documents.subarray(0, kept);
+}
+
 /**
  * The terms of the index that a word or pattern of a query stands for. Their documents are found in their
  * posting lists or, among few documents, in the records of those.
@@ -78,7 +120,7 @@ export class TextTerms {
   readonly #bits: number = 0;
   /** The scope has only some of the fields that share a bit. */
   readonly #needsRecords: boolean;
-  readonly #hasStems: boolean;
+  readonly hasStems: boolean;
 
   constructor(index: TextIndex, { pattern, scope }: TextFilter, budget: Budget) {
     const { vocabulary, postings, fields } = index;
@@ -95,7 +137,7 @@ export class TextTerms {
     budget.put(this.ids.length);
     for (const id of this.ids) this.#ranks.set(id, this.#ranks.size);
     this.count = this.ids.reduce((sum, id) => sum + postings.count(id), 0);
-    this.#hasStems = this.ids.some((id) => vocabulary.dictionary.text(id).startsWith(STEM_MARK));
+    this.hasStems = this.ids.some((id) => vocabulary.dictionary.text(id).startsWith(STEM_MARK));
   }
 
   /** The documents of the term with this rank. */
@@ -123,7 +165,7 @@ export class TextTerms {
     const places = new Map<number, number[]>();
     this.#budget.spendSteps(document.count * WORD_STEPS);
     this.#collect(document.words, document.count, places);
-    if (this.#hasStems) this.#collect(document.stems, document.count, places);
+    if (this.hasStems) this.#collect(document.stems, document.count, places);
     for (const [rank, some] of places)
       if (!some.some((place) => this.#isInScope[document.fields[place] as number]))
         places.delete(rank);
@@ -132,6 +174,7 @@ export class TextTerms {
 
   /** Of the terms that the document has in the scope, the one with the lowest rank. */
   firstIn(document: DocumentWords): { rank: number; places: number[] } | null {
+    if (this.ids.length === 1) return this.#onlyIn(document);
     let first: { rank: number; places: number[] } | null = null;
     for (const [rank, places] of this.placesIn(document))
       if (first === null || rank < first.rank) first = { rank, places };
@@ -148,12 +191,24 @@ export class TextTerms {
     return Math.min(sum, 2 ** 31 - 1);
   }
 
-  #collect(terms: Int32Array, count: number, into: Map<number, number[]>): void {
-    const only = this.ids.length === 1 ? (this.ids[0] as number) : NONE;
+  #onlyIn(document: DocumentWords): { rank: number; places: number[] } | null {
+    const { count, fields, words } = document;
+    const id = this.ids[0] as number;
+    const stems = this.hasStems ? document.stems : words;
+    const places: number[] = [];
+    let isInScope = false;
+    this.#budget.spendSteps(count * WORD_STEPS);
     for (let place = 0; place < count; place++) {
-      const term = terms[place] as number;
-      if (only !== NONE && term !== only) continue;
-      const rank = this.#ranks.get(term);
+      if (words[place] !== id && stems[place] !== id) continue;
+      places.push(place);
+      isInScope ||= this.#isInScope[fields[place] as number] as boolean;
+    }
+    return isInScope ? { rank: 0, places } : null;
+  }
+
+  #collect(terms: Int32Array, count: number, into: Map<number, number[]>): void {
+    for (let place = 0; place < count; place++) {
+      const rank = this.#ranks.get(terms[place] as number);
       if (rank === undefined) continue;
       const places = into.get(rank);
       if (places === undefined) into.set(rank, [place]);

@@ -8,9 +8,6 @@ const LIVE = 0;
 const DEAD = 1;
 /** The revision of its last posting. */
 const LAST = 2;
-// The places of a revision's record.
-const DOCUMENT = 0;
-const POSTINGS = 1;
 
 /** A full list grows by a half while it is short, and then by a quarter. */
 const SHORT_LIST_BYTES = 1024;
@@ -37,7 +34,11 @@ const numberScratch: Scratch = new Scratch();
 export class PostingLists {
   readonly #lists: ByteLists;
   readonly #terms: Records;
-  readonly #revisions: Records;
+  readonly #meter: Meter;
+  /** By revision: its document, or {@link NONE} once it is retired. One array, which every posting reads. */
+  #documents: Int32Array = new Int32Array(0);
+  /** By revision: the lists that still have it. */
+  readonly #postings: Column;
   readonly #revisionIds: IdPool;
   readonly #revisionOf: Column;
   /** The live postings of all terms. */
@@ -46,7 +47,8 @@ export class PostingLists {
   constructor(meter: Meter) {
     this.#lists = new ByteLists(meter);
     this.#terms = new Records(meter, LAST + 1);
-    this.#revisions = new Records(meter, POSTINGS + 1);
+    this.#meter = meter;
+    this.#postings = new Column(meter);
     this.#revisionIds = new IdPool(meter);
     this.#revisionOf = new Column(meter);
   }
@@ -62,13 +64,18 @@ export class PostingLists {
    */
   revise(document: number, postings: number): number {
     const old = this.#revisionOf.get(document);
-    if (old !== NONE) this.#revisions.set(old, DOCUMENT, NONE);
+    if (old !== NONE) this.#documents[old] = NONE;
     const revision = postings === 0 ? NONE : this.#revisionIds.take();
     this.#revisionOf.set(document, revision);
     if (revision === NONE) return NONE;
-    this.#revisions.reserve(revision);
-    this.#revisions.set(revision, DOCUMENT, document);
-    this.#revisions.set(revision, POSTINGS, postings);
+    if (revision >= this.#documents.length) {
+      const full = this.#documents;
+      this.#documents = new Int32Array(2 * revision);
+      this.#documents.set(full);
+      this.#meter.bytes += this.#documents.byteLength - full.byteLength;
+    }
+    this.#documents[revision] = document;
+    this.#postings.set(revision, postings);
     return revision;
   }
 
@@ -102,24 +109,34 @@ export class PostingLists {
   /** The documents that have the term in a field with one of these bits, in no order. */
   read(term: number, fields: number): Occurrences {
     const lists = this.#lists;
-    const revisions = this.#revisions;
+    const documentOf = this.#documents;
     const bytes = lists.bytes(term);
     const documents = documentScratch.take(this.count(term) + 1);
     const frequencies = frequencyScratch.take(this.count(term) + 1);
     let count = 0;
     let revision = 0;
     for (let at = lists.start(term), end = at + lists.length(term); at < end; ) {
-      const step = varintAt(bytes, at);
-      at += varintBytes(step);
-      const flags = varintAt(bytes, at);
-      at += varintBytes(flags);
+      let step = bytes[at++] as number;
+      if (step >= 0x80) {
+        const high = bytes[at++] as number;
+        step = (step & 0x7f) | (high << 7);
+        if (high >= 0x80) {
+          step = varintAt(bytes, at - 2);
+          at += varintBytes(step) - 2;
+        }
+      }
+      let flags = bytes[at++] as number;
+      if (flags >= 0x80) {
+        flags = varintAt(bytes, at - 1);
+        at += varintBytes(flags) - 1;
+      }
       let frequency = 1;
       if ((flags & 1) === 1) {
         frequency = varintAt(bytes, at);
         at += varintBytes(frequency);
       }
       revision += unzigzag(step);
-      const document = revisions.get(revision, DOCUMENT);
+      const document = documentOf[revision] as number;
       documents[count] = document;
       frequencies[count] = frequency;
       if (document !== NONE && ((flags >> 1) & fields) !== 0) count++;
@@ -139,8 +156,9 @@ export class PostingLists {
       revision += unzigzag(numbers[i++] as number);
       const flags = numbers[i++] as number;
       const frequency = (flags & 1) === 1 ? (numbers[i++] as number) : 1;
-      if (this.#revisions.get(revision, DOCUMENT) === NONE) {
-        if (this.#revisions.add(revision, POSTINGS, -1) === 0) this.#revisionIds.giveBack(revision);
+      if (this.#documents[revision] === NONE) {
+        this.#postings.set(revision, this.#postings.get(revision) - 1);
+        if (this.#postings.get(revision) === 0) this.#revisionIds.giveBack(revision);
         continue;
       }
       at = putVarint(bytes, putVarint(bytes, at, zigzag(revision - last)), flags);

@@ -71,6 +71,7 @@ export class TextIndex {
   totalNumbers = 0;
   terms = 0;
   readonly #records: ByteLists;
+  readonly #counts: Column;
   readonly #weights: Column;
   readonly #changedAt: Column;
   #lastRemovedAt = 0;
@@ -92,6 +93,7 @@ export class TextIndex {
     this.lengths = new Column(meter, Float64Array);
     this.highestFrequencies = new Column(meter);
     this.#records = new ByteLists(meter);
+    this.#counts = new Column(meter);
     this.#weights = new Column(meter);
     this.#changedAt = new Column(meter, Float64Array);
   }
@@ -106,6 +108,33 @@ export class TextIndex {
   record(document: number): WordRecord {
     const numbers = oldScratch.take(this.#records.length(document));
     return { numbers, count: readVarints(this.#records, document, numbers) };
+  }
+
+  /** The number of words in the document's record, with two more for each value. */
+  recordWords(document: number): number {
+    return this.#counts.get(document);
+  }
+
+  /** Whether one word directly follows another somewhere in the document. */
+  hasPair(document: number, first: number, second: number): boolean {
+    const bytes = this.#records.bytes(document);
+    const start = this.#records.start(document);
+    // The language is one byte.
+    for (
+      let at = start + 1, end = start + this.#records.length(document), last = NONE;
+      at < end;
+    ) {
+      let byte = bytes[at++] as number;
+      let word = byte & 0x7f;
+      for (let shift = 7; byte >= 0x80; shift += 7) {
+        byte = bytes[at++] as number;
+        word |= (byte & 0x7f) << shift;
+      }
+      if (word === second && last === first) return true;
+      if (word !== VALUE_MARK) last = word;
+      else at += (bytes[at] as number) < 0x80 ? 1 : 2;
+    }
+    return false;
   }
 
   /**
@@ -195,6 +224,7 @@ export class TextIndex {
     this.totalNumbers += record.count;
     this.lengths.set(document, length);
     this.highestFrequencies.set(document, highest);
+    this.#counts.set(document, record.count);
     this.#weights.set(document, count * TERM_WEIGHT + record.count * NUMBER_WEIGHT);
   }
 
