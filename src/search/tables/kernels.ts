@@ -10,7 +10,7 @@ export const QUERY_AT = 256;
 export const PAGE_BYTES = 65_536;
 export const MAX_SEGMENT_BYTES: number = 256 * 1024 ** 2;
 /** A memory reserves addresses for its largest size. So a segment moves to larger ones as it grows. */
-const FIRST_MAX_PAGES = 16;
+const FIRST_MAX_PAGES = 64;
 const MAX_PAGES_FACTOR = 4;
 
 export interface KernelKind {
@@ -64,7 +64,7 @@ function moduleFor(kind: KernelKind, maxPages: number): WebAssembly.Module {
   return module;
 }
 
-function numbersIn({ bits }: KernelKind, buffer: ArrayBuffer): Segment['numbers'] {
+export function numbersIn({ bits }: KernelKind, buffer: ArrayBuffer): Segment['numbers'] {
   return bits === 32 ? new Float32Array(buffer) : new Float64Array(buffer);
 }
 
@@ -125,4 +125,14 @@ export function newSegment(kind: KernelKind, maxPages?: number): Segment {
     // The processor has no vector instructions, or the address space is too small for WebAssembly.
     return plainSegment(kind);
   }
+}
+
+const shared: Map<string, Segment> = new Map();
+
+/** The one segment of this kind that all small fields use. Its contents last for one search. */
+export function sharedSegment(kind: KernelKind): Segment {
+  const name = `${kind.sums} ${kind.bits}`;
+  const segment = shared.get(name) ?? newSegment(kind);
+  shared.set(name, segment);
+  return segment;
 }

@@ -4,24 +4,36 @@ import {
   type KernelKind,
   MAX_SEGMENT_BYTES,
   newSegment,
+  numbersIn,
   OFFSETS_AT,
   PAGE_BYTES,
   QUERY_AT,
   REGISTER_BYTES,
   type Segment,
   STREAMS,
+  sharedSegment,
 } from './kernels.ts';
 
 /** A full segment grows by this part. */
 const GROWTH = 0.25;
+/**
+ * A field with more bytes of vectors gets segments of its own. Each reserves gigabytes of addresses, so a
+ * process can have only some thousands.
+ */
+export const MAX_SMALL_BYTES: number = 1024 * 1024;
 
-/** The vectors of one field, side by side in the memory of the kernel that compares them. */
+/**
+ * The vectors of one field, side by side in the memory of the kernel that compares them. A small field keeps
+ * them in a plain buffer, and copies them to a shared kernel for each search.
+ */
 export class VectorRows {
   readonly #meter: Meter;
   readonly #ids: IdPool;
   readonly #kind: KernelKind;
   readonly #isCosine: boolean;
   readonly #segments: Segment[] = [];
+  /** The rows while there is no segment. */
+  #small: Segment['numbers'] | null = null;
   readonly #rowsPerSegment: number;
   readonly rowBytes: number;
 
@@ -35,24 +47,48 @@ export class VectorRows {
     this.#rowsPerSegment = Math.floor((MAX_SEGMENT_BYTES - QUERY_AT) / this.rowBytes) - 1;
   }
 
+  /** With the rows of removed vectors. */
+  get bytes(): number {
+    return this.#ids.last * this.rowBytes;
+  }
+
   add(vector: readonly number[]): number {
+    const { last } = this.#ids;
     const row = this.#ids.take();
+    // The system provides the memory beyond the last row only when it is written.
+    if (row > last) this.#meter.bytes += this.rowBytes;
+    if (this.#segments.length === 0 && row * this.rowBytes <= MAX_SMALL_BYTES) {
+      this.#write(this.#smallWith(row), (row - 1) * this.rowBytes, vector);
+      return row;
+    }
     if (row > this.#segments.length * this.#rowsPerSegment) {
-      this.#segments.push(newSegment(this.#kind));
-      this.#meter.bytes += PAGE_BYTES;
+      this.#segments.push(this.#withSmallRows(newSegment(this.#kind)));
+      this.#small = null;
     }
     const segment = this.#segmentOf(row);
     const at = this.#offsetOf(row);
-    while (at + this.rowBytes > segment.numbers.byteLength) {
-      const { byteLength } = segment.numbers;
-      const pages = Math.ceil(
-        Math.min(byteLength * GROWTH, MAX_SEGMENT_BYTES - byteLength) / PAGE_BYTES,
-      );
-      segment.grow(pages);
-      this.#meter.bytes += pages * PAGE_BYTES;
-    }
-    this.#write(segment, at, vector);
+    reserve(segment, at + this.rowBytes);
+    this.#write(segment.numbers, at, vector);
     return row;
+  }
+
+  /** The plain buffer, enlarged if it has no place for this row. */
+  #smallWith(row: number): Segment['numbers'] {
+    const old = this.#small;
+    if (old !== null && row * this.rowBytes <= old.byteLength) return old;
+    const bytes = Math.min(Math.floor(row * (1 + GROWTH)) * this.rowBytes, MAX_SMALL_BYTES);
+    this.#small = numbersIn(this.#kind, new ArrayBuffer(bytes));
+    if (old !== null) this.#small.set(old);
+    return this.#small;
+  }
+
+  /** Copies the rows of the plain buffer, if there is one, to their places in a first segment. */
+  #withSmallRows(segment: Segment): Segment {
+    if (this.#small === null) return segment;
+    const at = this.#offsetOf(1);
+    reserve(segment, at + this.#small.byteLength);
+    segment.numbers.set(this.#small, at / this.#small.BYTES_PER_ELEMENT);
+    return segment;
   }
 
   remove(row: number): void {
@@ -62,14 +98,16 @@ export class VectorRows {
   distances(query: readonly number[], rows: Int32Array): Float64Array {
     const distances = new Float64Array(rows.length);
     const places = new Int32Array(rows.length);
-    for (const [number, segment] of this.#segments.entries()) {
+    const segments =
+      this.#small === null ? this.#segments : [this.#withSmallRows(sharedSegment(this.#kind))];
+    for (const [number, segment] of segments.entries()) {
       const before = number * this.#rowsPerSegment;
       let count = 0;
       for (let i = 0; i < rows.length; i++) {
         const row = (rows[i] as number) - before;
         if (row > 0 && row <= this.#rowsPerSegment) places[count++] = i;
       }
-      this.#write(segment, QUERY_AT, query);
+      this.#write(segment.numbers, QUERY_AT, query);
       this.#measure(segment, rows, places.subarray(0, count), distances);
     }
     return distances;
@@ -105,10 +143,12 @@ export class VectorRows {
     return this.#kind.bits === 32 ? Math.fround(1 - rounded) : 1 - rounded;
   }
 
-  #write({ numbers }: Segment, at: number, vector: readonly number[]): void {
+  #write(numbers: Segment['numbers'], at: number, vector: readonly number[]): void {
     const length = this.#isCosine ? Math.sqrt(vector.reduce((sum, x) => sum + x * x, 0)) || 1 : 1;
     const first = at / numbers.BYTES_PER_ELEMENT;
     for (let i = 0; i < vector.length; i++) numbers[first + i] = (vector[i] as number) / length;
+    // In a shared segment, another field may have left numbers in the padding.
+    numbers.fill(0, first + vector.length, first + this.rowBytes / numbers.BYTES_PER_ELEMENT);
   }
 
   #segmentOf(row: number): Segment {
@@ -117,5 +157,14 @@ export class VectorRows {
 
   #offsetOf(row: number): number {
     return QUERY_AT + (((row - 1) % this.#rowsPerSegment) + 1) * this.rowBytes;
+  }
+}
+
+/** Grows a segment until it has so many bytes. */
+function reserve(segment: Segment, bytes: number): void {
+  while (bytes > segment.numbers.byteLength) {
+    const { byteLength } = segment.numbers;
+    const more = Math.min(byteLength * GROWTH, MAX_SEGMENT_BYTES - byteLength);
+    segment.grow(Math.ceil(more / PAGE_BYTES));
   }
 }
