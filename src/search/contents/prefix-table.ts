@@ -1,3 +1,4 @@
+import { MAX_ENTRIES } from './prefixes.ts';
 import type { SearchIndex } from './search-index.ts';
 
 const NO_INDEXES: readonly SearchIndex[] = [];
@@ -6,14 +7,13 @@ const NO_INDEXES: readonly SearchIndex[] = [];
 export class PrefixTable {
   readonly #byPrefix: Map<string, SearchIndex[]> = new Map();
   readonly #lengths: readonly number[];
+  /** An entry may stand for several prefixes, and then begins other keys too. */
+  readonly #isCoarse: boolean = false;
 
   constructor(indexes: Iterable<SearchIndex>) {
     for (const index of indexes) {
-      let last: string | undefined;
-      for (const prefix of index.schema.prefixes.toSorted()) {
-        // A shorter prefix of the same index covers its keys already.
-        if (last !== undefined && prefix.startsWith(last)) continue;
-        last = prefix;
+      if (index.schema.prefixes.length > MAX_ENTRIES) this.#isCoarse = true;
+      for (const prefix of index.prefixes.entries) {
         if (!this.#byPrefix.has(prefix)) this.#byPrefix.set(prefix, []);
         this.#byPrefix.get(prefix)?.push(index);
       }
@@ -29,6 +29,6 @@ export class PrefixTable {
       const some = this.#byPrefix.get(key.slice(0, length));
       if (some !== undefined) found = found.length === 0 ? some : found.concat(some);
     }
-    return found;
+    return this.#isCoarse ? found.filter(({ prefixes }) => prefixes.covers(key)) : found;
   }
 }

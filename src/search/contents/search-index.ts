@@ -22,9 +22,11 @@ import {
   scalarAt,
 } from './extract.ts';
 import { FieldIndex } from './fields.ts';
+import { Footprint } from './footprint.ts';
 import { KeyScan } from './key-scan.ts';
 import { LargeFields } from './large-fields.ts';
 import { documentLimit, UNLIMITED } from './limits.ts';
+import { Prefixes } from './prefixes.ts';
 
 /** With more changed keys waiting, the index is built anew. */
 const MAX_CHANGED_KEYS = 250_000;
@@ -48,8 +50,11 @@ export class SearchIndex implements Meter {
   bytes = 0;
   /** An estimate of {@link bytes} that is the same on all nodes that are up to date. */
   weight = 0;
+  readonly #emptyWeight: number;
+  readonly footprint: Footprint;
   readonly definition: string;
   readonly schema: Schema;
+  readonly prefixes: Prefixes;
   readonly db: Database;
   /** The id of a key is that of its document. */
   readonly keys: Dictionary = new Dictionary(this);
@@ -101,6 +106,7 @@ export class SearchIndex implements Meter {
     this.#keyspace = keyspace;
     this.definition = definition;
     this.schema = readSchema(JSON.parse(definition), keyspace.level);
+    this.prefixes = new Prefixes(this.schema.prefixes);
     this.#hasWords = this.schema.hasFullText && [...this.schema.fields.values()].some(isFullText);
     this.db = keyspace.database(0);
     this.#pages = this.db.pages;
@@ -110,6 +116,9 @@ export class SearchIndex implements Meter {
     this.#unseenUpTo = keyspace.index;
     for (const field of this.schema.fields.values())
       this.weight += field.vector === null ? FIELD_WEIGHT : VECTOR_FIELD_WEIGHT;
+    this.#emptyWeight = this.weight;
+    this.footprint = new Footprint(definition, this.schema.fields.size);
+    this.footprint.addTables(this.bytes);
   }
 
   /** Whether it must be replaced by a new one. */
@@ -144,7 +153,11 @@ export class SearchIndex implements Meter {
 
   /** Null: it has no TEXT field, or the feature level is 3. */
   get text(): TextIndex | null {
-    if (this.#hasWords) this.#text ??= new TextIndex(this, this.schema, this.db.hash.of('words'));
+    if (this.#hasWords && this.#text === null) {
+      const { bytes } = this;
+      this.#text = new TextIndex(this, this.schema, this.db.hash.of('words'));
+      this.footprint.addTables(this.bytes - bytes);
+    }
     return this.#text;
   }
 
@@ -170,10 +183,23 @@ export class SearchIndex implements Meter {
   field(field: Field): FieldIndex {
     let index = this.#fields.get(field);
     if (index === undefined) {
+      const { bytes } = this;
       index = new FieldIndex(this, field, this.schema.hasFullText);
+      this.footprint.addTables(this.bytes - bytes);
       this.#fields.set(field, index);
     }
     return index;
+  }
+
+  get vectorBytes(): number {
+    let bytes = 0;
+    for (const { vectors } of this.#fields.values()) bytes += vectors?.bytes ?? 0;
+    return bytes;
+  }
+
+  /** About how many used bytes the deletion of this key frees. */
+  bytesOf(key: string): number {
+    return this.footprint.shareOf(this.#weights.get(this.keys.find(key)));
   }
 
   /** Called in the middle of a write, for a key with one of its prefixes. */
@@ -216,7 +242,7 @@ export class SearchIndex implements Meter {
     // The commit of a transaction across groups runs at an earlier time, when less had expired.
     if (this.db.goneBy < this.#latestClock)
       for (const key of this.db.keysDueBy(this.#latestClock))
-        if (this.#covers(key)) this.#update(key);
+        if (this.prefixes.covers(key)) this.#update(key);
     if (this.#stepsUpTo(maxWeight)) return true;
     // Documents that have changed may weigh less by now.
     for (const key of this.#queue) this.#setWeight(this.keys.find(key), 0);
@@ -234,7 +260,7 @@ export class SearchIndex implements Meter {
     if (!this.isBuilding) return false;
     if (this.scan.isShared) this.scan = this.scan.copy();
     const key = this.scan.next(this.#keyspace.index);
-    if (key !== undefined && this.#covers(key)) this.#update(key);
+    if (key !== undefined && this.prefixes.covers(key)) this.#update(key);
     return key !== undefined;
   }
 
@@ -293,12 +319,9 @@ export class SearchIndex implements Meter {
     return documentOf(this.schema, this.db.peek(key)) ?? fail('an indexed key exists');
   }
 
-  #covers(key: string): boolean {
-    for (const prefix of this.schema.prefixes) if (key.startsWith(prefix)) return true;
-    return false;
-  }
-
   get #nextDue(): number {
+    // Every index is asked in every turn.
+    if (this.#deadlines.size === 0) return NONE;
     const document = this.#deadlines.lowest;
     return this.#deadlines.firstOf(document) <= this.db.goneBy ? document : NONE;
   }
@@ -341,6 +364,7 @@ export class SearchIndex implements Meter {
       this.#setState(id, 0);
       this.keys.remove(id);
     } else this.#setState(id, db.slotOf(key) + 1 + (values === null ? FAILED : 0));
+    this.footprint.update(this.bytes, this.weight - this.#emptyWeight);
   }
 
   /** Also sets the document's own score. Returns the weight of the words. */
