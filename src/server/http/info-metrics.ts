@@ -1,4 +1,4 @@
-/** Metrics of redis_exporter that are plain fields of INFO and CLUSTER INFO. */
+/** Metrics that are plain fields of INFO and CLUSTER INFO: those of redis_exporter, and of search. */
 import type { MetricFamily } from '../../world/http/http.ts';
 import { counter, gauge } from './metric-families.ts';
 
@@ -10,6 +10,7 @@ export const INFO_SECTIONS: readonly string[] = [
   'stats',
   'replication',
   'cluster',
+  'search',
 ];
 
 const SAME_NAME: readonly string[] = [
@@ -34,12 +35,23 @@ const NAMES: ReadonlyMap<string, string> = new Map([
   ['expired_subkeys', 'expired_subkeys_total'],
 ]);
 
+/** By field, the name of a gauge without `balsa_search_`, and its help. */
+const SEARCH_GAUGES: ReadonlyMap<string, readonly [string, string]> = new Map([
+  ['search_number_of_indexes', ['indexes', 'Search indexes.']],
+  ['search_used_memory_indexes', ['memory_bytes', 'What the indexes add to used memory.']],
+  ['search_total_num_docs_in_indexes', ['documents', 'Documents of this group in all indexes.']],
+  ['search_errors_indexing_failures', ['failed_documents', 'Documents that cannot be indexed.']],
+  ['search_keys_left_to_index', ['backlog_keys', 'Keys that the indexes have yet to read.']],
+]);
+
 const WORDS: Readonly<Record<string, number>> = { ok: 1, fail: 0, err: 0 };
 
 /** `text`: lines of the form `field:value`. */
 export function infoMetrics(text: string): MetricFamily[] {
   return text.split('\r\n').flatMap((line) => {
     const [field = '', value = ''] = line.split(':');
+    const search = SEARCH_GAUGES.get(field);
+    if (search !== undefined) return [gauge(`balsa_search_${search[0]}`, search[1], Number(value))];
     const name = field.startsWith('cluster_') ? field : NAMES.get(field);
     if (name === undefined) return [];
     const family = name.endsWith('_total') ? counter : gauge;

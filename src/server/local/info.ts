@@ -2,6 +2,7 @@ import { commandStats, latencyStats } from './info-commands.ts';
 import { memory } from './info-memory.ts';
 import { raftClients, raftGeneral, raftLog, raftStats, raftVersion } from './info-raft.ts';
 import { backlogMemory, replication, syncCounts } from './info-replication.ts';
+import { searchErrors, searchIndexes, searchMemory } from './info-search.ts';
 import type { InfoSource } from './info-sections.ts';
 import {
   clients,
@@ -53,7 +54,14 @@ const RAFT_SECTIONS: Readonly<Record<string, Section>> = {
   raft_witness: { title: 'raft_witness', fields: ({ witnesses }) => witnesses.fields },
 };
 
-const ALL_SECTIONS: Readonly<Record<string, Section>> = { ...REDIS_SECTIONS, ...RAFT_SECTIONS };
+const SEARCH_SECTIONS: Readonly<Record<string, Section>> = {
+  search_indexes: { title: 'search_indexes', fields: searchIndexes },
+  search_memory: { title: 'search_memory', fields: searchMemory },
+  search_warnings_and_errors: { title: 'search_warnings_and_errors', fields: searchErrors },
+};
+
+const MODULE_SECTIONS: Readonly<Record<string, Section>> = { ...RAFT_SECTIONS, ...SEARCH_SECTIONS };
+const ALL_SECTIONS: Readonly<Record<string, Section>> = { ...REDIS_SECTIONS, ...MODULE_SECTIONS };
 
 /** INFO's text for these section names; none: the default ones. */
 export function infoText(
@@ -72,7 +80,8 @@ export function infoText(
     else if (key === 'all') add(ofRedis);
     else if (key === 'everything') add(Object.keys(ALL_SECTIONS));
     else if (key === 'raft') add(Object.keys(RAFT_SECTIONS));
-    else if (key === 'modules') add(['modules', ...Object.keys(RAFT_SECTIONS)]);
+    else if (key === 'search') add(Object.keys(SEARCH_SECTIONS));
+    else if (key === 'modules') add(['modules', ...Object.keys(MODULE_SECTIONS)]);
     else if (Object.hasOwn(ALL_SECTIONS, key)) add([key]);
   }
   const textOf = (key: string): string => {

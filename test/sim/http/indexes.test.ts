@@ -44,3 +44,19 @@ t.test('indexes are listed, described and searched as the user', async (t) => {
   t.match(other.post('indexes/read', { index }), /^403 /);
   t.match(search({ index: 'others' }, other), /^200 /);
 });
+
+t.test('metrics count the indexes, their documents and their memory', async (t) => {
+  const { atLeader: web } = webScene();
+  t.has(web.metrics, { balsa_search_indexes: 0, balsa_search_memory_bytes: 0 });
+  web.run(`FT.CREATE i SCHEMA n NUMERIC
+    HSET a n 1
+    HSET b n 2
+    HSET c n many`);
+  t.has(web.metrics, {
+    balsa_search_indexes: 1,
+    balsa_search_documents: 2,
+    balsa_search_failed_documents: 1,
+    balsa_search_backlog_keys: 0,
+  });
+  t.ok((web.metrics['balsa_search_memory_bytes'] ?? 0) > 0);
+});
