@@ -23,7 +23,7 @@ const CHARTS: readonly (readonly [keyof StatsPoint, string, string, (n: number) 
   ['commitSeconds', 'Write latency', 'Mean time until a majority has synced', latency],
   ['commandSeconds', 'Command time', 'Mean time that a command runs', latency],
   ['hitRatio', 'Hit ratio', 'Lookups that find their key', percent],
-  ['usedMemory', 'Memory', 'Size of the dataset', bytes],
+  ['usedMemory', 'Memory', 'Size of the dataset and its indexes', bytes],
   ['keys', 'Keys', 'Number of keys', shortCount],
   ['evictedPerSecond', 'Evictions', 'Keys per second that maxmemory removes', shortCount],
   ['expiredPerSecond', 'Expirations', 'Keys per second whose TTL ends', shortCount],

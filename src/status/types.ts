@@ -208,7 +208,7 @@ export interface SnapshotStatus {
 }
 
 export interface MemoryStatus {
-  /** The dataset, by an estimate: what `maxmemory` limits. */
+  /** The dataset and its indexes, by an estimate: what `maxmemory` limits. */
   readonly used: number;
   readonly peak: number;
   /** 0: no limit. */

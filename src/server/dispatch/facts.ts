@@ -8,7 +8,7 @@ import type { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import { indexesOf } from '../../search/contents/indexes.ts';
 import { MEMORY_FULL } from '../errors.ts';
-import { Evictor } from '../eviction/evictor.ts';
+import { Evictor, type EvictorHost } from '../eviction/evictor.ts';
 import { evictionOrder } from '../eviction/victims.ts';
 import { heapForData, MemoryGuard } from '../memory-guard.ts';
 import type { Shared } from '../node/shared.ts';
@@ -24,7 +24,7 @@ const TELL_CHANGE = 1 / 8;
 /** In ms: between two reports of the measured limit, which swings under load. */
 const TELL_LIMIT_INTERVAL = 60_000;
 
-interface FactsHost extends Shared, MinReplicasHost {
+interface FactsHost extends Shared, MinReplicasHost, Pick<EvictorHost, 'backpressure'> {
   readonly table: CommandTable;
   readonly access: GateFacts['access'];
   /** Clients of other nodes. */

@@ -4,6 +4,7 @@ import type { Settings } from '../../config/settings.ts';
 import { EMPTY_BYTES } from '../../keyspace/state.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
+import { indexesOf } from '../../search/contents/indexes.ts';
 import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
 import type { World } from '../../world/world.ts';
 import type { ServerEvents } from '../node/events.ts';
@@ -19,14 +20,15 @@ export interface EvictorHost {
   readonly events: ServerEvents;
   readonly settings: Settings;
   readonly node: { readonly replica: Replica | null };
+  readonly backpressure: { readonly awaitsIndexes: boolean };
   now(): number;
 }
 
 /**
- * Keeps the dataset below `maxmemory`, or below what the node can hold if that is less.
+ * Keeps the dataset and its indexes below `maxmemory`, or below what the node can hold if that is less.
  * Only the leader chooses keys, by what it knows of their use,
- * and all nodes delete them when they apply its entries. More are chosen when those are applied, so
- * that it is known what they have freed.
+ * and all nodes delete them when they apply its entries. More are chosen when those are applied and
+ * indexed, so that it is known what they have freed.
  */
 export class Evictor {
   readonly #host: EvictorHost;
@@ -35,6 +37,8 @@ export class Evictor {
   /** The last entry, and its term. */
   #index: LogIndex = NO_INDEX;
   #term: Term = NO_TERM;
+  /** The indexes have freed what the entries up to this one have deleted. */
+  #indexedUpTo: LogIndex = NO_INDEX;
   /** The bytes that an unfinished choice is to free, or 0. */
   #goal = 0;
   readonly #task: BackgroundTask = {
@@ -53,12 +57,13 @@ export class Evictor {
     host.events.closing.add(() => host.world.background.cancel(this.#task));
   }
 
-  /** What counts against `maxmemory`: the dataset. */
+  /** What counts against `maxmemory`: the dataset, and this node's indexes. */
   get used(): number {
     const keyspace = this.#host.node.replica?.keyspace;
     if (keyspace === undefined) return EMPTY_BYTES;
-    // What an import replaces must not make it evict what it loads.
-    return keyspace.isImporting ? keyspace.bytes - keyspace.replaced.bytes : keyspace.bytes;
+    // An import was admitted for the size of its keys. Nothing else may make it evict what it loads.
+    if (keyspace.isImporting) return keyspace.bytes - keyspace.replaced.bytes;
+    return keyspace.bytes + indexesOf(keyspace).memory.usedBytes;
   }
 
   get peak(): number {
@@ -75,9 +80,17 @@ export class Evictor {
   get canEvict(): boolean {
     const { settings, node } = this.#host;
     const { replica } = node;
-    if (replica === null || evictionOrder(settings) === null) return false;
+    if (replica === null || !this.#isEvicting) return false;
     // What other nodes send or receive is for the leader to decide.
     return !replica.isLeader || evictable(replica.keyspace, settings) > 0;
+  }
+
+  /** The policy evicts, unless the indexes would exceed the limit without any key. */
+  get #isEvicting(): boolean {
+    const { settings, node } = this.#host;
+    if (node.replica === null || evictionOrder(settings) === null) return false;
+    const { fixedBytes } = indexesOf(node.replica.keyspace).memory;
+    return fixedBytes === 0 || EMPTY_BYTES + fixedBytes < this.limit;
   }
 
   /** A load or a source must not lose keys only because this node is too small for them. */
@@ -88,8 +101,11 @@ export class Evictor {
 
   /** The dataset is above `maxmemory`, and evicting cannot help. */
   get isFull(): boolean {
-    const { maxmemory } = this.#host.settings;
-    return maxmemory > 0 && this.used > maxmemory && !this.canEvict && !this.#awaitsExpiry;
+    const { settings, node, backpressure } = this.#host;
+    if (settings.maxmemory === 0 || this.used <= settings.maxmemory) return false;
+    // Writes wait for the indexer anyway, which may be removing deleted documents.
+    if (backpressure.awaitsIndexes && node.replica?.isLeader === true) return false;
+    return !this.canEvict && !this.#awaitsExpiry;
   }
 
   /** Expired keys are being deleted, so no write is refused and no live key is evicted for their memory. */
@@ -149,12 +165,18 @@ export class Evictor {
       this.#host.world.background.runSoon(this.#task);
   }
 
-  get #excess(): number {
-    return evictionOrder(this.#host.settings) === null ? 0 : this.used - this.limit;
+  /** The indexer has done what it can for the entries up to this one. */
+  noteIndexed(entry: LogIndex): void {
+    this.#indexedUpTo = entry;
   }
 
-  #awaitsEntries({ raft, applied }: Replica): boolean {
-    return raft.term === this.#term && applied < this.#index;
+  get #excess(): number {
+    return this.#isEvicting ? this.used - this.limit : 0;
+  }
+
+  #awaitsEntries({ raft, applied, keyspace }: Replica): boolean {
+    if (raft.term !== this.#term) return false;
+    return (indexesOf(keyspace).bytes > 0 ? this.#indexedUpTo : applied) < this.#index;
   }
 
   /** Returns whether the slice has ended before enough keys were chosen. */

@@ -3,6 +3,7 @@ import { Prng } from '../../base/prng.ts';
 import type { EvictionPolicy } from '../../config/settings.ts';
 import type { Candidates, EvictionOrder } from '../../keyspace/candidates.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { indexesOf } from '../../search/contents/indexes.ts';
 import type { Ledger } from '../../slots/commit/ledger.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import type { Slice } from '../../world/background/budget.ts';
@@ -64,9 +65,11 @@ export class Victims {
   #words: string[] = [];
   #slots: SlotView | null = null;
   #ledger: Ledger | null = null;
+  /** Null: there are none. */
+  #indexes: { bytesOf(key: string): number } | null = null;
   /** This choice has passed over a key that a transaction across groups has locked. */
   hasMetLock = false;
-  /** Bytes that the keys of this choice take. */
+  /** Bytes that the keys of this choice take, also in indexes. */
   freed = 0;
 
   constructor(settings: ChoiceSettings) {
@@ -91,6 +94,7 @@ export class Victims {
     this.#databases = keyspace.databases().map(({ candidates }) => candidates);
     this.#slots = keyspace.slots;
     this.#ledger = keyspace.crossGroup.ledger;
+    this.#indexes = indexesOf(keyspace).bytes > 0 ? indexesOf(keyspace) : null;
   }
 
   /**
@@ -171,7 +175,7 @@ export class Victims {
       if (candidates.rank(id, order, now) < rank) continue;
       this.#chosen.add(key);
       this.#words.push(String(db), key, String(candidates.version(id)));
-      return candidates.bytes(id);
+      return candidates.bytes(id) + (db === 0 ? (this.#indexes?.bytesOf(key) ?? 0) : 0);
     }
   }
 }

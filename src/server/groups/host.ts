@@ -23,7 +23,7 @@ export interface GroupsHost extends Shared {
   address(): Place;
   readonly facts: {
     readonly growthRefusal: ErrorReply | null;
-    readonly evictor: { readonly limit: number };
+    readonly evictor: { readonly limit: number; readonly used: number };
   };
   readonly admin: Pick<RaftAdmin, 'removeNode'> & {
     readonly bootstrap: { readonly guard: FoundingGuard };

@@ -71,8 +71,8 @@ function storage({ memory, snapshot }: NodeStatus): MetricFamily[] {
   const { lastSaveSeconds, changesSince, failure } = snapshot;
   const fragmentation = memory.resident / memory.heapAndBuffers;
   return [
-    gauge('redis_memory_used_bytes', 'Estimated size of the dataset.', memory.used),
-    gauge('redis_memory_used_peak_bytes', 'Largest size of the dataset.', memory.peak),
+    gauge('redis_memory_used_bytes', 'Estimated size of dataset and indexes.', memory.used),
+    gauge('redis_memory_used_peak_bytes', 'The peak of that size.', memory.peak),
     gauge('redis_memory_used_rss_bytes', 'Resident memory of the process.', memory.resident),
     gauge('redis_memory_max_bytes', 'The maxmemory setting; 0 is no limit.', memory.max),
     gauge('redis_config_maxmemory', 'The maxmemory setting; 0 is no limit.', memory.max),

@@ -10,6 +10,7 @@ import type { Build } from '../../search/contents/builds.ts';
 import { indexesOf } from '../../search/contents/indexes.ts';
 import type { SearchIndex } from '../../search/contents/search-index.ts';
 import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
+import type { Evictor } from '../eviction/evictor.ts';
 import { lockWaitTime } from '../groups/cross-group/lock-queue.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Wait } from '../session/wait.ts';
@@ -27,7 +28,11 @@ const NO_ROOM = new ErrorReply(
 
 interface IndexerHost extends Pick<Shared, 'world' | 'events' | 'settings' | 'waiting' | 'node'> {
   readonly backpressure: { awaitsIndexes: boolean };
-  readonly facts: { readonly memory: { readonly isExhausted: boolean; look(): void } };
+  readonly facts: {
+    readonly memory: { readonly isExhausted: boolean; look(): void };
+    readonly evictor: Pick<Evictor, 'noteIndexed' | 'advance'>;
+    readonly awaitsEviction: boolean;
+  };
 }
 
 interface IndexWait extends Wait {
@@ -54,7 +59,7 @@ export class Indexer {
   readonly #task: BackgroundTask = {
     name: 'indexing',
     pace: () => (this.#host.backpressure.awaitsIndexes ? 'urgent' : 'prompt'),
-    run: (slice) => this.#host.node.replica !== null && this.#work(this.#host.node.replica, slice),
+    run: (slice) => this.#host.node.replica !== null && this.#run(this.#host.node.replica, slice),
   };
 
   constructor(host: IndexerHost) {
@@ -132,7 +137,7 @@ export class Indexer {
     return hasWorked;
   }
 
-  /** The reserve is not for builds. A document that several indexes share is finished before the next. */
+  /** The reserve is not for builds. */
   #stepBuild(build: Build, slice: Slice): boolean {
     const { scan, members } = build;
     if (scan.left === 0 || this.#host.facts.memory.isExhausted) return false;
@@ -145,21 +150,37 @@ export class Indexer {
   }
 
   /** Returns whether work is left. */
-  #work({ keyspace, snapshots, turns }: Replica, slice: Slice): boolean {
+  #run(replica: Replica, slice: Slice): boolean {
     const { backpressure, facts } = this.#host;
     // Held writes go on in the next turn, so held searches come first.
-    if (backpressure.awaitsIndexes) turns.request();
+    if (backpressure.awaitsIndexes) replica.turns.request();
+    const { awaitsEviction } = facts;
+    const hasMore = this.#work(replica, slice);
+    // The indexes grow and shrink between turns.
+    facts.evictor.advance();
+    if (awaitsEviction && !facts.awaitsEviction) replica.turns.request();
+    return hasMore;
+  }
+
+  #work({ keyspace, snapshots, applied }: Replica, slice: Slice): boolean {
+    const { backpressure, facts } = this.#host;
     backpressure.awaitsIndexes = false;
     if (snapshots.isLoading || !hasIndexes(keyspace)) {
       indexesOf(keyspace).clear();
       this.#idleAt = keyspace.programs.revision;
       return false;
     }
-    const all = indexesOf(keyspace).all();
+    // Builds begin when all indexes are there, so that they share a scan.
+    if (!indexesOf(keyspace).follow(() => slice.isOver())) return true;
+    const all = indexesOf(keyspace).present();
     this.#noteSize(indexesOf(keyspace).bytes);
     const hasChanges = stepAll(all, slice, (index) => this.#step(index));
+    const isCurrent = all.every((index) => index.changedKeys === 0);
+    if (isCurrent || this.#isPaused) facts.evictor.noteIndexed(applied);
     const builds = indexesOf(keyspace).builds();
-    stepAll(builds, slice, (build) => this.#stepBuild(build, slice));
+    // A document that several indexes share is finished before the next.
+    const ready = isCurrent ? builds : builds.filter(({ members }) => members.length === 1);
+    stepAll(ready, slice, (build) => this.#stepBuild(build, slice));
     const hasMore =
       hasChanges ||
       (!facts.memory.isExhausted && all.some((index) => index.isBuilding || index.changedKeys > 0));
@@ -171,11 +192,21 @@ export class Indexer {
   }
 }
 
-/** Takes turns among the indexes or builds, at least once. Returns whether work is left. */
+/**
+ * Takes turns among the indexes or builds, with at least one step. The slice may end within a round, since
+ * a thousand indexes can cover one document. Returns whether work may be left.
+ */
 function stepAll<T>(all: readonly T[], slice: Slice, step: (one: T) => boolean): boolean {
-  let busy = all.filter(step);
-  while (busy.length > 0 && !slice.isOver()) busy = busy.filter(step);
-  return busy.length > 0;
+  for (let busy = all; busy.length > 0; ) {
+    const next: T[] = [];
+    for (const one of busy) {
+      if (!step(one)) continue;
+      if (slice.isOver()) return true;
+      next.push(one);
+    }
+    busy = next;
+  }
+  return false;
 }
 
 function defines({ command }: Call): boolean {

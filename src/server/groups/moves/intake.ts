@@ -134,15 +134,16 @@ export class Intake {
       return new ErrorReply('OOM it is too full: its disk space is low. Enlarge its volumes');
     // Whatever the policy: a move that evicts keys to make room has not moved a dataset.
     const limit = Math.min(facts.evictor.limit, world.process.limits.usable);
+    const { used } = facts.evictor;
     const isFirst = piece.number === 0;
     const reserved = isFirst ? this.#reservations.besides(piece.source) : 0;
-    if (facts.growthRefusal === null && keyspace.bytes + reserved + needs.bytes <= limit) {
+    if (facts.growthRefusal === null && used + reserved + needs.bytes <= limit) {
       if (isFirst) this.#reservations.make(piece.source, needs.bytes);
       return null;
     }
     const others = reserved > 0 ? `other moves bring ${reserved}, ` : '';
     return new ErrorReply(
-      `OOM it is too full: it uses ${keyspace.bytes} of ${Math.floor(limit)} bytes, ${others}and the slots ` +
+      `OOM it is too full: it uses ${used} of ${Math.floor(limit)} bytes, ${others}and the slots ` +
         `need ${isFirst ? `${needs.bytes} ` : ''}more. Raise its maxmemory, or move fewer slots`,
     );
   }
