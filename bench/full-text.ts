@@ -19,7 +19,7 @@ const SCHEMA = 'title TEXT WEIGHT 2 body TEXT kind TAG price NUMERIC SORTABLE';
 const MAX_QUERIES = 3000;
 const SERIES_MS = 2500;
 
-/** By what was measured: a figure, its unit, and for queries the 99th percentile of the first series in ms. */
+/** By what was measured. Queries also have the 99th percentile of their first series, in ms. */
 type Figures = Map<string, { value: number; unit: string; coldP99?: number }>;
 
 /** A made-up word with two to four syllables. */

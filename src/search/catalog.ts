@@ -1,4 +1,4 @@
-/** Reads the definitions of indexes and their aliases: keys of the system keyspace, which all groups share. */
+/** Reads the definitions of indexes and aliases: keys of the system keyspace, which all groups share. */
 
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { storedText } from '../keyspace/string/stored-text.ts';

@@ -35,3 +35,14 @@ t.test(
     t.same(run('FT.INFO i'), before);
   },
 );
+
+t.test('all indexes together have a limit of fields', async (t) => {
+  const h = new Harness();
+  const fields = Array.from({ length: 1024 }, (_, i) => [`f${i}`, 'TAG']).flat();
+  for (let i = 0; i < 63; i++) h.call('FT.CREATE', `i${i}`, 'SCHEMA', ...fields);
+  h.call('FT.CREATE', 'a', 'SCHEMA', ...fields.slice(4));
+  h.call('FT.CREATE', 'b', 'SCHEMA', 'x', 'TAG');
+  t.equal(h.call('FT.ALTER', 'b', 'SCHEMA', 'ADD', 'y', 'TAG'), 'OK');
+  for (const line of ['FT.ALTER b SCHEMA ADD z TAG', 'FT.CREATE c SCHEMA z TAG'])
+    t.match(h.call(...line.split(' ')).error, /would have 65537 fields, and may have 65536/);
+});

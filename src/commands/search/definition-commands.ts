@@ -28,6 +28,8 @@ import {
 } from './catalog.ts';
 import { levelledCommand, searchCommand } from './declare.ts';
 
+const MAX_ALL_FIELDS = 65_536;
+
 function define(
   { keyspace, budget }: RunContext,
   kind: typeof INDEX | typeof ALIAS,
@@ -56,6 +58,18 @@ function withValidPaths(schema: Schema, level: FeatureLevel): Schema {
   return schema;
 }
 
+/** Even an empty field takes some kilobytes on every node, so the limits of one index do not multiply. */
+function requireRoomForFields({ keyspace }: RunContext, name: string, { fields }: Schema): void {
+  if (keyspace.level < FOURTH_LEVEL) return;
+  const others = namesOf(keyspace, INDEX).filter((other) => other !== name);
+  const count = (other: string): number => indexesOf(keyspace).find(other)?.schema.fields.size ?? 0;
+  const all = others.reduce((sum, other) => sum + count(other), fields.size);
+  if (all > MAX_ALL_FIELDS)
+    refuse(
+      `ERR all indexes together would have ${all} fields, and may have ${MAX_ALL_FIELDS}. Drop one first`,
+    );
+}
+
 export const ftCreate: DataCommand = levelledCommand<{
   index: string;
   schema: Schema;
@@ -80,6 +94,7 @@ export const ftCreate: DataCommand = levelledCommand<{
     if (context.db.index !== 0) refuse('Cannot create index on db != 0');
     requireRights(context, { command: 'ft.create', index }, schema);
     if (resolveIndex(context.keyspace, index) !== undefined) refuse(INDEX_EXISTS);
+    requireRoomForFields(context, index, schema);
     return define(context, INDEX, index, definition);
   },
 });
@@ -102,6 +117,7 @@ export const ftAlter: DataCommand = searchCommand<{ index: string; fields: reado
     const { definition } = indexesOf(keyspace).find(name) ?? refuse(UNKNOWN_INDEX);
     const altered = withFields(definition, fields);
     withValidPaths(readSchema(['ON', altered.schema.on, 'SCHEMA', ...fields]), keyspace.level);
+    requireRoomForFields(context, name, altered.schema);
     return define(context, INDEX, name, altered.text);
   },
 });

@@ -69,7 +69,7 @@ function answer(context: RunContext, { read, wantsStatistics }: Part): object | 
 }
 
 /** Scores that a client sees must be those of the moment of the search. */
-export function showsScores({ scores, statistics }: QueryOptions): boolean {
+function showsScores({ scores, statistics }: QueryOptions): boolean {
   return scores === 'shown' && statistics !== null;
 }
 

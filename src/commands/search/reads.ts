@@ -2,7 +2,7 @@ import { type FeatureLevel, FOURTH_LEVEL, NEWEST_LEVEL } from '../../base/featur
 import { Aggregation } from '../../search/aggregate/aggregation.ts';
 import { HybridSearch } from '../../search/hybrid/hybrid-search.ts';
 import type { IndexRead } from '../../search/index-read.ts';
-import { InfoRead } from '../../search/info.ts';
+import { InfoRead } from '../../search/info-read.ts';
 import { SearchRead } from '../../search/search-read.ts';
 import { TagValuesRead } from '../../search/tag-values.ts';
 

@@ -12,6 +12,7 @@ import { fittingTerms } from './patterns.ts';
 import type { Filter, Intersection, Origin, TermPattern, TextFilter } from './syntax.ts';
 import {
   documentsWith,
+  type Kept,
   keepWith,
   pairTest,
   prefersRecords,
@@ -41,6 +42,7 @@ export class Matcher {
   readonly #index: SearchIndex;
   readonly #budget: Budget;
   readonly #texts: Map<TextFilter, TextTerms> = new Map();
+  readonly #kept: Kept = { postings: 0 };
   /** Of the filters that {@link narrow} was called with. */
   readonly #plans: Map<Filter, Plan> = new Map();
 
@@ -63,7 +65,7 @@ export class Matcher {
   /** The index must have a TEXT field. */
   termsOf(filter: TextFilter): TextTerms {
     const text = this.#index.text ?? fail('the index has words');
-    const terms = this.#texts.get(filter) ?? new TextTerms(text, filter, this.#budget);
+    const terms = this.#texts.get(filter) ?? new TextTerms(text, filter, this.#budget, this.#kept);
     this.#texts.set(filter, terms);
     return terms;
   }

@@ -22,6 +22,7 @@ export class Matches {
   readonly #options: QueryOptions;
   readonly #budget: Budget;
   #documents: Int32Array | null = null;
+  #statistics: Statistics | null = null;
 
   constructor(index: SearchIndex, options: QueryOptions, { keyspace, budget }: SearchContext) {
     const parse = keyspace.level < FOURTH_LEVEL ? parseAtLevel3 : parseQuery;
@@ -49,12 +50,13 @@ export class Matches {
 
   /** Of some or all of the matches. */
   scores(documents: Int32Array): Float64Array {
-    return Scoring.scores(this.#scored, documents);
+    return Scoring.scores(this.#scored, documents, () => this.statistics());
   }
 
   /** What this group adds to the statistics that the scores need. */
   statistics(): Statistics {
-    return statisticsOf(this.#scored);
+    this.#statistics ??= statisticsOf(this.#scored);
+    return this.#statistics;
   }
 
   /** NaN for a document that has no vector within the radius. */

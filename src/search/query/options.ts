@@ -5,7 +5,7 @@ import { badArguments, Words } from '../words.ts';
 import { isScorer, type ScorerName } from './scorers.ts';
 import type { Statistics } from './statistics.ts';
 
-export const MAX_QUERY_BYTES: number = 1024 ** 2;
+const MAX_QUERY_BYTES: number = 1024 ** 2;
 const MAX_SLOP: number = 2 ** 31 - 1;
 const MAX_TANH_FACTOR = 10_000;
 

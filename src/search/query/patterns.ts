@@ -8,7 +8,7 @@ import type { TermPattern } from './syntax.ts';
 
 /** Sorts behind every text that begins like the one that it is appended to. */
 const BEYOND = '\u0100';
-const SEEK_STEPS = 2000;
+const SEEK_STEPS = 1500;
 const CELL_STEPS = 5;
 /** A character of UTF-8, or any other single byte. */
 const CHARACTER = /[\xc0-\xff][\x80-\xbf]{0,3}|./gs;
@@ -38,7 +38,7 @@ export function fittingTerms(
 }
 
 function charactersOf(text: string): string[] {
-  return text.match(CHARACTER) ?? [];
+  return /[\xc0-\xff]/.test(text) ? (text.match(CHARACTER) ?? []) : text.split('');
 }
 
 /** An escaped `*` or `?` keeps its backslash, which tells it from a wildcard. */
@@ -101,7 +101,7 @@ function similarTerms(
   const rows: number[][] = [Array.from({ length: wanted.length + 1 }, (_, i) => i)];
   const found: number[] = [];
   let previous: string[] = [];
-  for (let id = dictionary.firstFrom(''); id !== NONE; ) {
+  dictionary.walk((id) => {
     const text = dictionary.text(id);
     const term = charactersOf(text.slice(0, 4 * (wanted.length + edits + 1)));
     budget.spendSteps(SEEK_STEPS);
@@ -118,9 +118,8 @@ function similarTerms(
     }
     if (isNear && (rows[depth]?.[wanted.length] as number) <= edits) found.push(id);
     previous = term;
-    const after = isNear ? `${text}\0` : nextHopeful(term, rows, wanted, edits);
-    id = dictionary.firstFrom(after);
-  }
+    return isNear ? `${text}\0` : nextHopeful(term, rows, wanted, edits);
+  });
   return Int32Array.from(found);
 }
 
@@ -136,13 +135,15 @@ function nextHopeful(
 ): string {
   const depth = rows.length - 1;
   let next = BEYOND;
-  for (const [i, character] of wanted.entries())
+  for (let i = 0; i < wanted.length; i++) {
+    const character = wanted[i] as string;
     if (
       (rows[depth]?.[i] as number) <= edits &&
       character > (term[depth] as string) &&
       character < next
     )
       next = character;
+  }
   return term.slice(0, depth).join('') + next;
 }
 

@@ -15,12 +15,19 @@ export interface Precedence {
   readonly field: number;
 }
 
+/** Numbers the rows from 1 on. */
+function ranked(...rows: readonly (readonly TokenKind[])[]): Precedence['tokens'] {
+  return Object.fromEntries(rows.flatMap((kinds, i) => kinds.map((kind) => [kind, i + 1])));
+}
+
 const DIALECT_1: Precedence = {
-  tokens: {
-    ...{ '~': 1, '"': 2, '-': 2 },
-    ...{ word: 3, number: 3, parameter: 3, pattern: 3, '%': 3, '*': 3, '(': 3, field: 3 },
-    ...{ '|': 4, '=>': 5 },
-  },
+  tokens: ranked(
+    ['~'],
+    ['"', '-'],
+    ['word', 'number', 'parameter', 'pattern', '%', '*', '(', 'field'],
+    ['|'],
+    ['=>'],
+  ),
   optional: 1,
   not: 2,
   field: 3,
@@ -29,12 +36,12 @@ const DIALECT_1: Precedence = {
 };
 
 const LATER_DIALECTS: Precedence = {
-  tokens: {
-    '|': 1,
-    ...{ word: 2, quoted: 2, '*': 2, '(': 2, field: 2, '-': 2, '~': 2 },
-    '=>': 3,
-    ...{ number: 4, parameter: 4, pattern: 4, wildcards: 4, '%': 4 },
-  },
+  tokens: ranked(
+    ['|'],
+    ['word', 'quoted', '*', '(', 'field', '-', '~'],
+    ['=>'],
+    ['number', 'parameter', 'pattern', 'wildcards', '%'],
+  ),
   or: 1,
   not: 2,
   optional: 2,

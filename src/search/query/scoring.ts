@@ -13,6 +13,8 @@ import { termLists } from './term-lists.ts';
 import { prefersRecords, wordsOf } from './text-terms.ts';
 
 const SCORE_STEPS = 15;
+/** Postings that matching has kept are gone through so many times faster than others. */
+const KEPT_SPEEDUP = 8;
 
 /** By document: its place in the list that is being scored, plus 1. All are 0 between two uses. */
 const placeScratch: Scratch = new Scratch();
@@ -74,15 +76,15 @@ export class Scoring {
     this.#root = scoreTree(parts.filter, statistics);
   }
 
-  /** All of `documents` must match the filter. */
-  static scores(parts: Parts, documents: Int32Array): Float64Array {
+  /** All of `documents` must match the filter. `own` returns the statistics of this group. */
+  static scores(parts: Parts, documents: Int32Array, own: () => Statistics): Float64Array {
     const { index, options, budget } = parts;
     const scorer = SCORERS[options.scorer];
     budget.answer(documents.length, Float64Array.BYTES_PER_ELEMENT);
     if (scorer === null) return Float64Array.from(documents, (id) => index.ownScore(id));
     if (documents.length === 0 || (scorer.needsWords && index.text === null))
       return new Float64Array(documents.length);
-    const statistics = options.statistics ?? statisticsOf(parts);
+    const statistics = options.statistics ?? own();
     if (scorer.needsWords && statistics.length === 0) return new Float64Array(documents.length);
     const scoring = new Scoring(parts, scorer, statistics);
     try {
@@ -250,7 +252,10 @@ export class Scoring {
     const { text, keys } = this.#index;
     if (text === null) return false;
     const terms = this.#matcher.termsOf(filter);
-    if (!prefersRecords(text, documents.length, keys.size, terms.count)) return false;
+    if (
+      !prefersRecords(text, documents.length, keys.size, terms.unkept + terms.count / KEPT_SPEEDUP)
+    )
+      return false;
     const { dictionary } = text.vocabulary;
     const rarities: number[] = [];
     for (let i = 0; i < documents.length; i++) {

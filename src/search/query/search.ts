@@ -14,6 +14,9 @@ import type { Distance } from './syntax.ts';
 
 type Order = Field | Distance | typeof KEY;
 
+/** To make hits of so many more matches than the page needs is cheaper than to score twice. */
+const FEW_MATCHES = 16;
+
 /** A hit in this node's index. */
 interface OwnHit extends Hit {
   readonly document: number;
@@ -86,6 +89,8 @@ export class Search {
     const by = this.#sortBy;
     if (limit === 0) return [];
     if (this.#isListing) return this.#index.keys.firstOf(matches, count);
+    // The hits are scored anyway, and their order is found then.
+    if (by === null && matches.length <= count + FEW_MATCHES) return Array.from(matches);
     if (by === null)
       return this.#matches.first(matches, negated(this.#matches.scores(matches)), count);
     const few =

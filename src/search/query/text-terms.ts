@@ -14,6 +14,15 @@ const POSTING_STEPS = 10;
 const WORD_STEPS = 10;
 const RECORD_STEPS = 300;
 
+/** A search reads most lists twice, to match and to score. It keeps those that are worth a copy. */
+const LEAST_KEPT_POSTINGS = 64;
+const MAX_KEPT_POSTINGS = 2_000_000;
+
+/** The number of postings that the terms of one search have kept. */
+export interface Kept {
+  postings: number;
+}
+
 /** By document: 1 while it is in a list that is being made. */
 const markScratch: Scratch = new Scratch();
 
@@ -28,7 +37,7 @@ export function prefersRecords(
   return documents * perRecord < postings * POSTING_STEPS;
 }
 
-/** A quick test that a document must pass to have a phrase with these first two words. Null: there is none. */
+/** A quick test that a document with a phrase of these first two words passes. Null: there is none. */
 export function pairTest(
   index: TextIndex,
   words: readonly TextTerms[],
@@ -114,6 +123,11 @@ export class TextTerms {
   readonly count: number;
   readonly #index: TextIndex;
   readonly #budget: Budget;
+  readonly #allKept: Kept;
+  /** By rank. */
+  readonly #kept: Occurrences[] = [];
+  /** The postings that it has not kept, and would have to read again. */
+  unkept: number;
   readonly #ranks: Map<number, number> = new Map();
   /** By the number of a field. */
   readonly #isInScope: readonly boolean[];
@@ -122,10 +136,11 @@ export class TextTerms {
   readonly #needsRecords: boolean;
   readonly hasStems: boolean;
 
-  constructor(index: TextIndex, { pattern, scope }: TextFilter, budget: Budget) {
+  constructor(index: TextIndex, { pattern, scope }: TextFilter, budget: Budget, kept: Kept) {
     const { vocabulary, postings, fields } = index;
     this.#index = index;
     this.#budget = budget;
+    this.#allKept = kept;
     budget.look(fields.length * (scope?.length ?? 1));
     this.#isInScope = fields.map(({ field }) => scope?.includes(field) ?? true);
     for (const [i, { bit }] of fields.entries()) if (this.#isInScope[i]) this.#bits |= bit;
@@ -137,13 +152,32 @@ export class TextTerms {
     budget.put(this.ids.length);
     for (const id of this.ids) this.#ranks.set(id, this.#ranks.size);
     this.count = this.ids.reduce((sum, id) => sum + postings.count(id), 0);
+    this.unkept = this.count;
     this.hasStems = this.ids.some((id) => vocabulary.dictionary.text(id).startsWith(STEM_MARK));
   }
 
   /** The documents of the term with this rank. */
   occurrences(rank: number): Occurrences {
     const id = this.ids[rank] as number;
-    this.#budget.spendSteps(this.#index.postings.count(id) * POSTING_STEPS);
+    const postings = this.#index.postings.count(id);
+    this.#budget.spendSteps(postings * POSTING_STEPS);
+    const known = this.#kept[rank];
+    if (known !== undefined) return known;
+    const found = this.#read(id, rank);
+    if (postings < LEAST_KEPT_POSTINGS || this.#allKept.postings + postings > MAX_KEPT_POSTINGS)
+      return found;
+    const { documents, frequencies, count } = found;
+    this.#allKept.postings += postings;
+    this.unkept -= postings;
+    this.#kept[rank] = {
+      documents: documents.slice(0, count),
+      frequencies: frequencies.slice(0, count),
+      count,
+    };
+    return found;
+  }
+
+  #read(id: number, rank: number): Occurrences {
     const found = this.#index.postings.read(id, this.#bits);
     if (!this.#needsRecords) return found;
     const { documents, frequencies } = found;

@@ -99,9 +99,15 @@ export class Dictionary implements CellOwners {
     return ids;
   }
 
-  /** The first id whose text is not before this one, or {@link NONE}. */
-  firstFrom(text: string): number {
-    return this.#order.at(this.#seek(text));
+  /**
+   * Goes through the ids in order. `visit` returns a text behind that of its id, and the walk skips to the
+   * first that is not before it.
+   */
+  walk(visit: (id: number) => string): void {
+    for (let position = 0, id = this.#order.at(0); id !== NONE; id = this.#order.at(position)) {
+      const next = visit(id);
+      position = this.#order.seekAfter(position, (other) => this.#compare(other, next) < 0);
+    }
   }
 
   /** See {@link SortedIds.nth}. */

@@ -51,6 +51,25 @@ export class SortedIds {
     return (number << BLOCK_BITS) | offset;
   }
 
+  /** Like {@link seek}, for a position that is known to be behind `from`, and often right behind it. */
+  seekAfter(from: number, isBefore: (id: number) => boolean): number {
+    const { ids, count } = this.#block(from >>> BLOCK_BITS);
+    for (let low = (from & BLOCK_MASK) + 1, stride = 1; low + stride <= count; stride *= 4) {
+      let high = low + stride - 1;
+      if (isBefore(ids[high] as number)) {
+        low = high + 1;
+        continue;
+      }
+      while (low < high) {
+        const middle = (low + high) >>> 1;
+        if (isBefore(ids[middle] as number)) low = middle + 1;
+        else high = middle;
+      }
+      return (from & ~BLOCK_MASK) | low;
+    }
+    return this.seek(isBefore);
+  }
+
   /** {@link NONE} at the end. */
   at(position: number): number {
     const { ids, count } = this.#block(position >>> BLOCK_BITS);

@@ -34,7 +34,7 @@ export const TAGS: readonly string[] = [
   '1.5',
 ];
 /** Far apart, so that no distance is near a radius. */
-export const PLACES: readonly string[] = ['0,0', '0,1', '0,5', '10,-30'];
+const PLACES: readonly string[] = ['0,0', '0,1', '0,5', '10,-30'];
 
 /** Early words are more frequent. */
 export function randomWord(random: Prng): string {

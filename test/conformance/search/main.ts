@@ -1,6 +1,6 @@
 /**
- * Random searches and aggregations in balsa and in Redis 8 with RediSearch. Their replies must agree, but for the differences in
- * `differences.ts`. MODULE=path of the module, COMMANDS=n, SEED=n.
+ * Random searches and aggregations in balsa and in Redis 8 with RediSearch. Their replies must agree, but for
+ * the differences in `differences.ts`. MODULE=path of the module, COMMANDS=n, SEED=n.
  */
 import { Prng } from '../../../src/base/prng.ts';
 import { RedisServer } from '../../commands/redis-server.ts';

@@ -1,4 +1,4 @@
-/** Four documents in the index `i`. The expected values of the tests that use them come from RediSearch 8.0. */
+/** Four documents in the index `i`. The values that tests expect of them come from RediSearch 8.0. */
 import { Harness } from '../../commands/harness.ts';
 import { utf8 } from '../../conformance/search/dataset.ts';
 

@@ -1,4 +1,4 @@
-/** Scores depend on the documents of all groups. So a search that uses them first asks each for its counts. */
+/** Scores depend on the documents of all groups. So a search first asks each for its counts. */
 
 import { indexRead } from '../../../commands/search/reads.ts';
 import { isError } from '../../../resp/reply.ts';
