@@ -185,7 +185,7 @@ class Parser {
     return parts.length === 1 ? (parts[0] as Clause) : { kind: 'and', parts };
   }
 
-  /** In dialect 1, after the first quote. */
+  /** In dialect 1, after the first quote. As in Redis, neither of the first two words may be a stop word. */
   #phraseOfTokens(): Parsed {
     const lexer = this.#lexer;
     if (lexer.skip('"')) return term('');
@@ -193,7 +193,9 @@ class Parser {
     while (!lexer.skip('"')) {
       const token = lexer.next.kind === 'end' ? lexer.fail() : lexer.take();
       if (token.kind === 'pattern') lexer.fail('Syntax error: a phrase has a `*`', token);
-      if (token.text !== '' && !this.#isStopWord(token)) words.push(token.text);
+      if (this.#isStopWord(token)) {
+        if (words.length < 2) lexer.fail(undefined, token);
+      } else if (token.text !== '') words.push(token.text);
     }
     if (words.length > 1) return this.#phrase(words);
     return words[0] === undefined
