@@ -3,6 +3,7 @@ import { HashValue } from '../../keyspace/hash/value.ts';
 import { pathRulesAt } from '../../keyspace/json/path-rules.ts';
 import { unquote } from '../../keyspace/json/values.ts';
 import { formatDouble } from '../../resp/numbers.ts';
+import { numberText } from '../aggregate/values.ts';
 import { type Allowance, type Document, documentAllowance, textsAt } from '../contents/extract.ts';
 import { documentLimit, isUnlimited, UNLIMITED } from '../contents/limits.ts';
 import type { SearchContext } from '../context.ts';
@@ -16,7 +17,7 @@ import type { Matches } from './matches.ts';
 /** Memory of a hit or of a value, and of a row in both forms of the reply. */
 export const HIT_BYTES = 160;
 const ROW_BYTES = 600;
-/** Redis shows so many digits of a distance. */
+/** Feature level 3 rounds every distance to so many digits. */
 const DISTANCE_DIGITS = 12;
 /** The name of a document's key in RETURN and SORTBY. */
 export const KEY = '__key';
@@ -79,7 +80,7 @@ export class Content {
       if (source === KEY) add(name, key);
       else if (typeof source === 'object') add(name, this.#valueAt(document, source), source);
       else if (!Number.isNaN(distances[source]))
-        add(name, formatDouble(Number(distances[source]?.toPrecision(DISTANCE_DIGITS))));
+        add(name, this.#distanceText(distances[source] as number));
     }
     if (this.#request.returned === null && document instanceof HashValue) {
       const present = content.map(([name]) => name);
@@ -88,6 +89,11 @@ export class Content {
       });
     }
     return content;
+  }
+
+  #distanceText(distance: number): string {
+    if (!this.#request.isByKey) return numberText(distance);
+    return formatDouble(Number(distance.toPrecision(DISTANCE_DIGITS)));
   }
 
   #valueAt(document: Document, source: Source): string | undefined {
