@@ -40,9 +40,9 @@ export function fuse(
   const at = (row: Row, slot: number): number => numberOf(row.cells[slot]) ?? 0;
   const descending = (slot: number) => (a: Row, b: Row) =>
     order(at(b, slot), at(a, slot)) || byPosition(a, b);
-  // Among equally near vectors the lower key wins, as it does in each group.
+  // Among equally near vectors the one written first wins, as it does in each group.
   const nearer = (a: Row, b: Row): number =>
-    order(at(a, slots.distance), at(b, slots.distance)) || order(a.key, b.key);
+    order(at(a, slots.distance), at(b, slots.distance)) || byPosition(a, b);
   const share = (rank: number, weight: 'alpha' | 'beta', score: number): number =>
     fusion.method === 'RRF' ? 1 / (fusion.constant + rank + 1) : fusion[weight] * score;
 

@@ -16,7 +16,6 @@ import { excerpt, refuse } from '../errors.ts';
 import type { IndexHead, IndexRead } from '../index-read.ts';
 import { Matches } from '../query/matches.ts';
 import type { QueryOptions } from '../query/options.ts';
-import { lowest } from '../query/ranking.ts';
 import { namedValues } from '../results.ts';
 import type { Schema } from '../schema.ts';
 import type { VectorShape } from '../vectors.ts';
@@ -134,7 +133,7 @@ export class HybridSearch implements IndexRead<HybridPart> {
     );
     const distances = near.distances(distance, near.documents);
     const nearest = near.inWrittenOrder(
-      Int32Array.from(lowest(index, near.documents.slice(), distances, request.vectorWindow)),
+      Int32Array.from(near.first(near.documents, distances, request.vectorWindow)),
     );
     const documents = Int32Array.from([...best, ...nearest]);
     context.budget.put(documents.length, ROW_BYTES + SLOT_BYTES * plan.inputs.length);

@@ -46,6 +46,7 @@ export class HybridRequest {
     if (words.option('YIELD_SCORE_AS')) this.scoreNames.vector = words.next('YIELD_SCORE_AS');
     if (words.option('COMBINE')) this.#readFusion(words);
     this.vector = new QueryOptions(this.#vectorQuery(filter, parameter));
+    for (const query of [this.text, this.vector]) query.isHybrid = true;
     this.#share('DIALECT', ['2']);
     this.#readTail(words);
   }

@@ -87,8 +87,10 @@ class Translation {
     switch (clause.kind) {
       case 'text':
         return this.#text(clause, scope, weight);
-      case 'leaf':
-        return { ...indexed(clause.filter), weight };
+      case 'leaf': {
+        const isUnscored = this.#source.options.isHybrid && clause.filter.kind === 'terms';
+        return { ...indexed(clause.filter), weight: isUnscored ? 0 : weight };
+      }
       case 'not':
       case 'optional':
         return { kind: clause.kind, part: this.filter(clause.part, scope), weight };

@@ -33,7 +33,7 @@ export class Matches {
     this.#budget = budget;
   }
 
-  /** With KNN, the nearest of this group. Among equally near ones, the lower key wins. */
+  /** With KNN, the nearest of this group. Among equals the lower key wins, except in FT.HYBRID. */
   get documents(): Int32Array {
     this.#documents ??= this.#find();
     return this.#documents;
@@ -109,7 +109,9 @@ export class Matches {
     if (nearest === null) return matches;
     const { postings } = this.index.field(nearest.distance.field);
     const distances = this.matcher.distances(nearest.distance, matches);
-    const chosen = lowest(this.index, matches, distances, nearest.count);
+    const chosen = this.#options.isHybrid
+      ? this.first(matches, distances, nearest.count)
+      : lowest(this.index, matches, distances, nearest.count);
     return Int32Array.from(chosen.filter((document) => postings.has(document)));
   }
 }

@@ -28,6 +28,8 @@ export class QueryOptions {
   isInOrder = false;
   isVerbatim = false;
   keepsStopWords = false;
+  /** In FT.HYBRID, tags add nothing to a score, and the order of writing decides among equal distances. */
+  isHybrid = false;
   /**
    * Set by the command: whether the reply has the scores, only follows their order, or does not depend on
    * them. Across groups, that decides which statistics are gathered.
