@@ -4,6 +4,7 @@ import t, { type Test } from 'tap';
 import { admin } from '../../../support/admin-fixture.ts';
 import { RealCluster } from '../../../support/real-cluster.ts';
 import { FAILOVERS, Faults, progress, report, threeNodes } from '../../failover/faults.ts';
+import { articles, secondStart } from './full-text.ts';
 import { saver, shallowSaver, store } from './langgraph.ts';
 import { moduleCalls } from './node-redis.ts';
 import type { Program } from './program.ts';
@@ -19,6 +20,8 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
   'redis-om with hashes': repository('HASH'),
   'node-redis with RESP2': moduleCalls(2),
   'node-redis with RESP3': moduleCalls(3),
+  'full text with node-redis': articles,
+  'a second start': secondStart,
 };
 
 const PAUSE_MS = IS_FULL ? 20 : 200;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Client, Repository, Schema } from 'redis-om';
+import { Client, Repository, Schema, SearchError } from 'redis-om';
 import type { Program } from './program.ts';
 
 export function repository(dataStructure: 'JSON' | 'HASH'): Program {
@@ -8,6 +8,7 @@ export function repository(dataStructure: 'JSON' | 'HASH'): Program {
     t.teardown(() => client.close());
     const fields = {
       email: { type: 'string' },
+      note: { type: 'text' },
       total: { type: 'number', sortable: true },
       paid: { type: 'boolean' },
       placed: { type: 'date', sortable: true },
@@ -25,6 +26,7 @@ export function repository(dataStructure: 'JSON' | 'HASH'): Program {
       const place = { longitude: n / 100, latitude: 50 };
       await orders.save(`${n}`, {
         email,
+        note: `Leaving the parcels at door${n}`,
         total: n,
         paid: false,
         placed,
@@ -39,6 +41,7 @@ export function repository(dataStructure: 'JSON' | 'HASH'): Program {
       await orders.save({ ...unpaid[0], paid: true });
       await orders.save('draft', { email, labels: ['gift wrap'] });
       await orders.remove('draft');
+      const note = () => orders.search().where('note');
       const found = await Promise.all([
         orders.search().where('email').equals(email).and('paid').true().return.allIds(),
         orders.search().where('placed').onOrAfter(placed).or('total').lt(0).return.allIds(),
@@ -48,8 +51,17 @@ export function repository(dataStructure: 'JSON' | 'HASH'): Program {
           .where('place')
           .inRadius((circle) => circle.origin(place).radius(100).meters)
           .return.allIds(),
+        note().match(`leave parcel door${n}`).return.allIds(),
+        note().matchExact(`parcels door${n}`).return.allIds(),
+        note()
+          .match('parcles', { fuzzyMatching: true, levenshteinDistance: 2 })
+          .and('total')
+          .eq(n)
+          .return.allIds(),
       ]);
-      assert.deepEqual(found, Array(4).fill([`${n}`]));
+      assert.deepEqual(found, Array(7).fill([`${n}`]));
+      assert.equal(await note().match('parc*').return.count(), n);
+      await assert.rejects(note().matchExact('the parcels').return.count(), SearchError);
       assert.equal(await orders.search().where('labels').contains('gift wrap').return.count(), n);
     };
   };
