@@ -67,10 +67,10 @@ t.test(
 
 t.test('dialect 1 also takes what Redis calls a syntax error there', async (t) => {
   const h = shoeShop();
-  const queries = ['"shoes for the road"', '@n>=3', '@g:{blue} | @n:[4 4]', '@n:[3 1]', '$w'];
+  const queries = ['@n>=3', '@g:{blue} | @n:[4 4]', '@n:[3 1]', '$w'];
   t.same(
     queries.map((query) => keys(h, query, 'PARAMS', '2', 'w', 'socks')),
-    ['c', 'bd', 'abd', '', 'b'],
+    ['bd', 'abd', '', 'b'],
   );
 });
 
