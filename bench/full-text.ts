@@ -17,7 +17,7 @@ const ENDINGS = ['', '', '', 's', 'ed', 'ing'];
 const SCHEMA = 'title TEXT WEIGHT 2 body TEXT kind TAG price NUMERIC SORTABLE';
 /** A series of queries ends after so many, or so many milliseconds. */
 const MAX_QUERIES = 3000;
-const SERIES_MS = 2500;
+const SERIES_MS = Number(process.env['DURATION'] ?? 2.5) * 1000;
 
 /** By what was measured. Queries also have the 99th percentile of their first series, in ms. */
 type Figures = Map<string, { value: number; unit: string; coldP99?: number }>;
@@ -77,36 +77,33 @@ const QUERIES: Record<string, (rank: (low: number, high: number) => string) => s
   'a word, a tag and a range': (rank) => `${rank(20, 500)} @kind:{k3} @price:[0 5000]`,
 };
 
+/** Returns the times of its queries, ascending. */
+async function series(client: RespClient, title: string, round: number): Promise<number[]> {
+  const random = new Prng(title.length, round);
+  const rank = (low: number, high: number) => stem(low + random.below(high - low));
+  const times: number[] = [];
+  for (const end = performance.now() + SERIES_MS; times.length < MAX_QUERIES; ) {
+    const words = ['FT.SEARCH', 'i', QUERIES[title](rank), 'TIMEOUT', '0', 'DIALECT', '2'];
+    const start = performance.now();
+    const reply = await client.call(...words);
+    equal(isError(reply) && reply.text, false);
+    times.push(performance.now() - start);
+    if (start > end && times.length >= 30) break;
+  }
+  return times.sort((a, b) => a - b);
+}
+
+/** The first round gives the cold latency. CPU time is that of the last, when V8 has compiled the code. */
 async function queries(server: Server, figures: Figures): Promise<void> {
   const client = await RespClient.connect(server.port);
-  for (const [title, query] of Object.entries(QUERIES)) {
-    const random = new Prng(title.length, 2);
-    const rank = (low: number, high: number) => stem(low + random.below(high - low));
-    const series = async () => {
-      const times: number[] = [];
-      for (const end = performance.now() + SERIES_MS; times.length < MAX_QUERIES; ) {
-        const start = performance.now();
-        const reply = await client.call(
-          'FT.SEARCH',
-          'i',
-          query(rank),
-          'TIMEOUT',
-          '0',
-          'DIALECT',
-          '2',
-        );
-        equal(isError(reply) && reply.text, false);
-        times.push(performance.now() - start);
-        if (start > end && times.length >= 30) break;
-      }
-      return times.sort((a, b) => a - b);
-    };
-    const cold = await series();
-    const before = server.cpuSeconds;
-    const { length } = await series();
-    const value = (1e6 * (server.cpuSeconds - before)) / length;
-    figures.set(title, { value, unit: 'µs', coldP99: cold[Math.floor(0.99 * cold.length)] });
-  }
+  for (let round = 0; round < 3; round++)
+    for (const title of Object.keys(QUERIES)) {
+      const before = server.cpuSeconds;
+      const times = await series(client, title, round);
+      const coldP99 = figures.get(title)?.coldP99 ?? times[Math.floor(0.99 * times.length)];
+      const value = (1e6 * (server.cpuSeconds - before)) / times.length;
+      figures.set(title, { value, unit: 'µs', coldP99 });
+    }
   client.close();
 }
 

@@ -47,9 +47,10 @@ export function pairTest(
     ids.length === 1 && !hasStems ? ids[0] : undefined,
   );
   if (first === undefined || second === undefined || first === second) return null;
+  const mayHave = index.pairTest(first, second);
   return (document) => {
     budget.spendSteps(RECORD_STEPS + index.recordWords(document) * WORD_STEPS);
-    return index.hasPair(document, first, second);
+    return mayHave(document);
   };
 }
 

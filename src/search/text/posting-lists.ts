@@ -9,6 +9,10 @@ const DEAD = 1;
 /** The revision of its last posting. */
 const LAST = 2;
 
+/** The lowest bits of a posting's second number hold its frequency, or 0 if that is too high for them. */
+const FREQUENCY_BITS = 3;
+const FREQUENCY_MASK: number = (1 << FREQUENCY_BITS) - 1;
+
 /** A full list grows by a half while it is short, and then by a quarter. */
 const SHORT_LIST_BYTES = 1024;
 
@@ -29,7 +33,7 @@ const numberScratch: Scratch = new Scratch();
  * used again once no list has it.
  *
  * A posting is two or three varints: the signed distance from the previous revision, the bits of its fields
- * above a bit for "the frequency is not 1", and that frequency.
+ * above a low frequency, and a high frequency.
  */
 export class PostingLists {
   readonly #lists: ByteLists;
@@ -84,15 +88,16 @@ export class PostingLists {
     const lists = this.#lists;
     this.#terms.reserve(term);
     const step = zigzag(revision - this.#terms.get(term, LAST));
-    const flags = 2 * fields + (frequency === 1 ? 0 : 1);
+    const isHigh = frequency > FREQUENCY_MASK;
+    const flags = (fields << FREQUENCY_BITS) | (isHigh ? 0 : frequency);
     const old = lists.length(term);
     const length =
-      old + varintBytes(step) + varintBytes(flags) + (frequency === 1 ? 0 : varintBytes(frequency));
+      old + varintBytes(step) + varintBytes(flags) + (isHigh ? varintBytes(frequency) : 0);
     if (length > lists.capacity(term))
       lists.resize(term, length + (length >> (length < SHORT_LIST_BYTES ? 1 : 2)));
     const bytes = lists.bytes(term);
     const at = putVarint(bytes, putVarint(bytes, lists.start(term) + old, step), flags);
-    if (frequency !== 1) putVarint(bytes, at, frequency);
+    if (isHigh) putVarint(bytes, at, frequency);
     lists.setLength(term, length);
     this.#terms.set(term, LAST, revision);
     this.size++;
@@ -130,8 +135,8 @@ export class PostingLists {
         flags = varintAt(bytes, at - 1);
         at += varintBytes(flags) - 1;
       }
-      let frequency = 1;
-      if ((flags & 1) === 1) {
+      let frequency = flags & FREQUENCY_MASK;
+      if (frequency === 0) {
         frequency = varintAt(bytes, at);
         at += varintBytes(frequency);
       }
@@ -139,7 +144,7 @@ export class PostingLists {
       const document = documentOf[revision] as number;
       documents[count] = document;
       frequencies[count] = frequency;
-      if (document !== NONE && ((flags >> 1) & fields) !== 0) count++;
+      if (document !== NONE && ((flags >> FREQUENCY_BITS) & fields) !== 0) count++;
     }
     return { documents, frequencies, count };
   }
@@ -155,14 +160,14 @@ export class PostingLists {
     for (let i = 0, revision = 0; i < count; ) {
       revision += unzigzag(numbers[i++] as number);
       const flags = numbers[i++] as number;
-      const frequency = (flags & 1) === 1 ? (numbers[i++] as number) : 1;
+      const high = (flags & FREQUENCY_MASK) === 0 ? (numbers[i++] as number) : 0;
       if (this.#documents[revision] === NONE) {
         this.#postings.set(revision, this.#postings.get(revision) - 1);
         if (this.#postings.get(revision) === 0) this.#revisionIds.giveBack(revision);
         continue;
       }
       at = putVarint(bytes, putVarint(bytes, at, zigzag(revision - last)), flags);
-      if (frequency !== 1) at = putVarint(bytes, at, frequency);
+      if (high !== 0) at = putVarint(bytes, at, high);
       last = revision;
     }
     const length = at - lists.start(term);

@@ -12,7 +12,7 @@ import { WordReader } from './word-reader.ts';
 /** In the record of a document, this precedes the number of a field, which the words of one value follow. */
 export const VALUE_MARK = 0;
 /** Postings have a bit for each field before this one, and one for all others. */
-export const SHARED_BIT = 29;
+export const SHARED_BIT = 27;
 /** An occurrence counts at most so many times, whatever the weight of its field. */
 const MAX_WEIGHT = 65_536;
 /** An occurrence of a stem counts for this part of the field's weight, but at least once. */
@@ -115,26 +115,28 @@ export class TextIndex {
     return this.#counts.get(document);
   }
 
-  /** Whether one word directly follows another somewhere in the document. */
-  hasPair(document: number, first: number, second: number): boolean {
-    const bytes = this.#records.bytes(document);
-    const start = this.#records.start(document);
-    // The language is one byte.
-    for (
-      let at = start + 1, end = start + this.#records.length(document), last = NONE;
-      at < end;
-    ) {
-      let byte = bytes[at++] as number;
-      let word = byte & 0x7f;
-      for (let shift = 7; byte >= 0x80; shift += 7) {
-        byte = bytes[at++] as number;
-        word |= (byte & 0x7f) << shift;
+  /**
+   * Returns a test that a document passes if one word directly follows the other in it. It decodes only
+   * records that have the bytes of the pair.
+   */
+  pairTest(first: number, second: number): (document: number) => boolean {
+    const pair = Buffer.alloc(varintBytes(first) + varintBytes(second));
+    const middle = putVarint(pair, 0, first);
+    putVarint(pair, middle, second);
+    const head = pair[0];
+    return (document) => {
+      const bytes = this.#records.bytes(document);
+      const start = this.#records.start(document);
+      for (let at = start, end = start + this.#records.length(document); at < end; at++) {
+        if (bytes[at] !== head) continue;
+        let same = 1;
+        while (same < pair.length && at + same < end && bytes[at + same] === pair[same]) same++;
+        // The second word may begin the next field.
+        if (same === pair.length || (same === middle && bytes[at + same] === VALUE_MARK))
+          return hasPair(this.record(document), first, second);
       }
-      if (word === second && last === first) return true;
-      if (word !== VALUE_MARK) last = word;
-      else at += (bytes[at] as number) < 0x80 ? 1 : 2;
-    }
-    return false;
+      return false;
+    };
   }
 
   /**
@@ -258,6 +260,15 @@ export class TextIndex {
 /** As in Redis, frequencies are whole numbers, so a weight below 2 counts as 1. */
 function countOf(weight: number): number {
   return Math.min(Math.max(1, Math.floor(Math.fround(weight))), MAX_WEIGHT);
+}
+
+function hasPair({ numbers, count }: WordRecord, first: number, second: number): boolean {
+  for (let i = 1, last = NONE; i < count; i++) {
+    if (numbers[i] === second && last === first) return true;
+    if (numbers[i] === VALUE_MARK) i++;
+    else last = numbers[i] as number;
+  }
+  return false;
 }
 
 function isSame(a: WordRecord, b: WordRecord): boolean {

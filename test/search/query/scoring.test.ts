@@ -95,7 +95,7 @@ t.test('a word is found in its own field among more than have a bit each', async
   const names = Array.from({ length: 40 }, (_, i) => `f${i}`);
   h.call('FT.CREATE', 'i', 'SCHEMA', ...names.flatMap((name) => [name, 'TEXT']));
   for (const name of names) h.call('HSET', name, name, 'word');
-  for (const name of ['f0', 'f28', 'f29', 'f39'])
+  for (const name of ['f0', 'f26', 'f27', 'f39'])
     t.same(h.call('FT.SEARCH', 'i', `@${name}:word`, 'NOCONTENT'), [1, name]);
 });
 
