@@ -50,7 +50,7 @@ class FullText extends Spread {
   async #read(connection: Connection, command: string, words: string) {
     const { keys } = this;
     const result = await lastOf(connection, [[command, keys[0], ...words.split(' ')]]);
-    if (/no such index/.test(result.error ?? ''))
+    if (/no such index/i.test(result.error ?? ''))
       await connection.call(
         'FT.CREATE',
         keys[0],
@@ -96,5 +96,5 @@ export const crossText = spreadFeature('cross-text', FullText, {
   pause: 120,
   fits: (draft) => keepsLastingKeys(draft) && levelOf(draft) >= 4,
   expects:
-    /no such index$|^Unknown index name|^Index already exists|^Duplicate field|^TRYAGAIN the index has been/,
+    /no such index$|^No such index|^Unknown index name|^Index already exists|^Duplicate field|^TRYAGAIN the index has been/,
 });
