@@ -28,15 +28,19 @@ function isWithinInOrder(lists: readonly Positions[], slop: number): boolean {
   return false;
 }
 
-/** A window slides over the words: the list with the lowest position moves on. */
+/** A window slides over the words: the lowest list moves on, or of several the one that moves least. */
 function isWithinInAnyOrder(lists: readonly Positions[], slop: number): boolean {
   const cursors = lists.map(() => 0);
   const at = (i: number): number | undefined => lists[i]?.[cursors[i] as number];
+  const after = (i: number): number =>
+    lists[i]?.[(cursors[i] as number) + 1] ?? Number.POSITIVE_INFINITY;
   let highest = lists.reduce((most, [first = 0]) => Math.max(most, first), 0);
   for (;;) {
     let lowest = 0;
-    for (let i = 1; i < lists.length; i++)
-      if ((at(i) as number) < (at(lowest) as number)) lowest = i;
+    for (let i = 1; i < lists.length; i++) {
+      const difference = (at(i) as number) - (at(lowest) as number);
+      if (difference < 0 || (difference === 0 && after(i) < after(lowest))) lowest = i;
+    }
     const width = highest - (at(lowest) as number);
     if (width > 0 && width - (lists.length - 1) <= slop) return true;
     cursors[lowest] = (cursors[lowest] as number) + 1;

@@ -90,6 +90,8 @@ export function reasonFor(
     return 'TFIDF and BM25 of Redis measure distances to tags and numbers';
   if (query.includes('$slop') && (hasConditions || query.split('$slop').length > 2))
     return 'a slop in Redis takes in tags, numbers or another slop';
+  if (aspect === 'matches' && /\((\w{3})\w* \1\w*\)=>\{\$slop/.test(query))
+    return 'a slop in Redis can miss two words with one stem';
   if (aspect === 'scores' && query.includes('~'))
     return 'Redis scores an optional part by a neighbouring document';
   return undefined;
