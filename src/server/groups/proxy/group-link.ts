@@ -100,6 +100,10 @@ export class GroupLink extends Link {
   /** The leader's clock minus this node's, at least. */
   #clockOffset = 0;
   #heardAt = 0;
+  /** Since when a leader with unanswered reads was silent, until the next connection is ready. */
+  #silentSince: number | null = null;
+  /** Until then, silence does not end the connection. */
+  #patientUntil = 0;
   #timer: Timer | null = null;
 
   constructor(host: GroupsHost, calls: Calls, group: string, events: GroupLinkEvents) {
@@ -267,8 +271,12 @@ export class GroupLink extends Link {
     this.tell(FRAME_ALIVE, []);
     const isSilent =
       now - this.#heardAt > SILENT_ELECTIONS * this.#host.settings.raftElectionTimeout;
-    if (isSilent) this.renew('no answer');
-    else if (this.#locator.hasNews(this.#address)) this.renew('it no longer leads', REDIRECT_DELAY);
+    if (isSilent && now >= this.#patientUntil) {
+      const hasReads = [...this.unanswered.inOrder().values()].some(({ isWrite }) => !isWrite);
+      if (this.isReady && hasReads) this.#silentSince = this.#heardAt;
+      this.renew('no answer');
+    } else if (this.#locator.hasNews(this.#address))
+      this.renew('it no longer leads', REDIRECT_DELAY);
   }
 
   renew(why: string, delay: number = RETRY_DELAY): void {
@@ -282,6 +290,7 @@ export class GroupLink extends Link {
     const { isReady, hasTracked } = this;
     this.#connection = null;
     this.isReady = false;
+    this.#patientUntil = 0;
     this.hasTracked = false;
     this.#observation = 0;
     this.#slowFrom = NEVER_SLOW;
@@ -354,6 +363,19 @@ export class GroupLink extends Link {
     this.renew(error.text, this.#locator.refused(error) ? REDIRECT_DELAY : delay);
   }
 
+  /**
+   * A leader that answers again in the same term may only have been busy with a read of this link. That is
+   * sent again now, and would be cut off again and again, so it gets twice as long as the silence lasted.
+   */
+  #allowForLongReads(term: Term): void {
+    const { raftProxyResponseTimeout, raftElectionTimeout } = this.#host.settings;
+    const now = this.#host.now();
+    const silence = this.#silentSince === null || term !== this.#term ? 0 : now - this.#silentSince;
+    this.#patientUntil =
+      now + Math.min(2 * silence, raftProxyResponseTimeout + raftElectionTimeout);
+    this.#silentSince = null;
+  }
+
   #receive(frame: Frame): void {
     const { type, header, body } = frame;
     if (type === FRAME_PROXY_REPLY) {
@@ -378,6 +400,7 @@ export class GroupLink extends Link {
       this.#outcomes.set(first, body);
     else if (type === FRAME_READY) {
       const isComplete = droppedUpTo <= this.#acknowledged;
+      this.#allowForLongReads(asTerm(first));
       this.#term = asTerm(first);
       this.#acknowledged = asLogIndex(applied);
       this.applied = applied;
