@@ -2,21 +2,22 @@ import assert from 'node:assert/strict';
 import { Client, Repository, Schema, SearchError } from 'redis-om';
 import type { Program } from './program.ts';
 
+const FIELDS = {
+  email: { type: 'string' },
+  note: { type: 'text' },
+  total: { type: 'number', sortable: true },
+  paid: { type: 'boolean' },
+  placed: { type: 'date', sortable: true },
+  labels: { type: 'string[]' },
+  place: { type: 'point' },
+} as const;
+
 export function repository(dataStructure: 'JSON' | 'HASH'): Program {
   return async (t, url) => {
     const client = await new Client().open(url);
     t.teardown(() => client.close());
-    const fields = {
-      email: { type: 'string' },
-      note: { type: 'text' },
-      total: { type: 'number', sortable: true },
-      paid: { type: 'boolean' },
-      placed: { type: 'date', sortable: true },
-      labels: { type: 'string[]' },
-      place: { type: 'point' },
-    } as const;
     const orders = new Repository(
-      new Schema(`order${dataStructure}`, fields, { dataStructure }),
+      new Schema(`order${dataStructure}`, FIELDS, { dataStructure }),
       client,
     );
     await orders.createIndex();
