@@ -271,3 +271,8 @@ export function readPath(text: string): JsonPath {
 export function tagOf({ flags }: Field, text: string): string {
   return flags.has('CASESENSITIVE') ? text : folded(text);
 }
+
+/** As in Redis, a reply with all fields of a hash leaves out those that hold its score and language. */
+export function isRuleField({ languageField, scoreField }: Schema, name: string): boolean {
+  return name === languageField?.identifier || name === scoreField?.identifier;
+}

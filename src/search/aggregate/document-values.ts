@@ -5,7 +5,7 @@ import { HashValue } from '../../keyspace/hash/value.ts';
 import { elementsOf, unquote } from '../../keyspace/json/values.ts';
 import { parseDouble } from '../../resp/numbers.ts';
 import type { Document } from '../contents/extract.ts';
-import type { Field, Source } from '../schema.ts';
+import { type Field, isRuleField, type Schema, type Source } from '../schema.ts';
 import { folded } from '../terms.ts';
 import type { RowMeter } from './row-meter.ts';
 import { type Cell, JsonMatches, type Scalar } from './values.ts';
@@ -91,12 +91,12 @@ export function sortableValue(
 }
 
 /** Returns the names and values of a hash in one list. */
-export function allFields(document: Document, meter: RowMeter): string[] {
+export function allFields(document: Document, schema: Schema, meter: RowMeter): string[] {
   const all: string[] = [];
   if (document instanceof HashValue)
     document.forEach((name, value) => {
       charge(name.length + value.length, meter);
-      all.push(name, value);
+      if (!isRuleField(schema, name)) all.push(name, value);
     });
   return all;
 }

@@ -90,7 +90,7 @@ export class DocumentRun implements Run {
       case 'sortable':
         return sortableValue(this.#document(row), input.field, this.#dialect, this.meter);
       case 'whole':
-        return allFields(this.#document(row), this.meter);
+        return allFields(this.#document(row), this.#matches.index.schema, this.meter);
       case 'score':
       case 'distance': {
         const number = this.#numbersOf(input)[row.place];

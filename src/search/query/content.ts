@@ -10,7 +10,7 @@ import type { SearchContext } from '../context.ts';
 import { unsupported } from '../errors.ts';
 import type { SearchRequest } from '../request.ts';
 import type { Pair } from '../results.ts';
-import { readPath, type Source } from '../schema.ts';
+import { isRuleField, readPath, type Source } from '../schema.ts';
 import { Highlighter } from './highlight.ts';
 import type { Matches } from './matches.ts';
 
@@ -83,9 +83,11 @@ export class Content {
         add(name, this.#distanceText(distances[source] as number));
     }
     if (this.#request.returned === null && document instanceof HashValue) {
+      const { schema } = this.#matches.index;
       const present = content.map(([name]) => name);
       document.forEach((identifier, value) => {
-        if (!present.includes(identifier)) add(identifier, value, { identifier });
+        if (!present.includes(identifier) && !isRuleField(schema, identifier))
+          add(identifier, value, { identifier });
       });
     }
     return content;

@@ -1,6 +1,7 @@
 /** Finds the terms of a dictionary that fit a pattern. */
 
 import type { Budget } from '../../budget/budget.ts';
+import { refuse } from '../errors.ts';
 import { NONE } from '../tables/column.ts';
 import type { Dictionary } from '../tables/dictionary.ts';
 import { retain } from '../tables/id-sets.ts';
@@ -8,8 +9,11 @@ import type { TermPattern } from './syntax.ts';
 
 /** Sorts behind every text that begins like the one that it is appended to. */
 const BEYOND = '\u0100';
-const SEEK_STEPS = 1500;
-const CELL_STEPS = 5;
+const SEEK_STEPS = 3000;
+/** For comparing one character of a term with one of a pattern. */
+const CELL_STEPS = 40;
+/** A longer fuzzy word or pattern with wildcards is refused. */
+const MAX_PATTERN_BYTES = 1024;
 /** A character of UTF-8, or any other single byte. */
 const CHARACTER = /[\xc0-\xff][\x80-\xbf]{0,3}|./gs;
 
@@ -21,6 +25,8 @@ export function fittingTerms(
 ): Int32Array {
   const { text, anyStart, anyEnd, hasWildcards, edits } = pattern;
   budget.put(1);
+  if ((edits !== undefined || hasWildcards === true) && text.length > MAX_PATTERN_BYTES)
+    refuse(`ERR a fuzzy word or a pattern with wildcards is limited to ${MAX_PATTERN_BYTES} bytes`);
   if (edits !== undefined) return similarTerms(dictionary, text, edits, budget);
   if (hasWildcards === true) return wildcardTerms(dictionary, text, budget);
   if (!anyStart && !anyEnd) {
@@ -54,6 +60,7 @@ function wildcardTerms(dictionary: Dictionary, glob: string, budget: Budget): In
   return retain(ids, (id) => {
     const term = dictionary.text(id);
     budget.find(1, term.length);
+    budget.spendSteps(term.length * CELL_STEPS);
     return fitsWildcards(charactersOf(term), parts, budget);
   });
 }

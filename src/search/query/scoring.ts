@@ -12,7 +12,7 @@ import type { Filter, TextFilter } from './syntax.ts';
 import { termLists } from './term-lists.ts';
 import { prefersRecords, wordsOf } from './text-terms.ts';
 
-const SCORE_STEPS = 15;
+const SCORE_STEPS = 30;
 /** Postings that matching has kept are gone through so many times faster than others. */
 const KEPT_SPEEDUP = 8;
 

@@ -149,12 +149,21 @@ export class TextTerms {
     const fitting = isExact(pattern)
       ? Int32Array.of(vocabulary.find(pattern.text))
       : fittingTerms(vocabulary.dictionary, pattern, budget);
-    this.ids = retain(fitting, (id) => id !== NONE && this.#bits !== 0 && postings.count(id) > 0);
+    // Redis finds the ends of words among stems too, unless it has a suffix trie.
+    const skipsStems =
+      (pattern.anyStart || pattern.hasWildcards === true) &&
+      fields.some(({ field }) => field.flags.has('WITHSUFFIXTRIE'));
+    const isStem = (id: number): boolean => vocabulary.dictionary.text(id).startsWith(STEM_MARK);
+    this.ids = retain(
+      fitting,
+      (id) =>
+        id !== NONE && this.#bits !== 0 && postings.count(id) > 0 && !(skipsStems && isStem(id)),
+    );
     budget.put(this.ids.length);
     for (const id of this.ids) this.#ranks.set(id, this.#ranks.size);
     this.count = this.ids.reduce((sum, id) => sum + postings.count(id), 0);
     this.unkept = this.count;
-    this.hasStems = this.ids.some((id) => vocabulary.dictionary.text(id).startsWith(STEM_MARK));
+    this.hasStems = this.ids.some(isStem);
   }
 
   /** The documents of the term with this rank. */
@@ -209,7 +218,7 @@ export class TextTerms {
 
   /** Of the terms that the document has in the scope, the one with the lowest rank. */
   firstIn(document: DocumentWords): { rank: number; places: number[] } | null {
-    if (this.ids.length === 1) return this.#onlyIn(document);
+    if (this.ids.length <= 1) return this.ids.length === 0 ? null : this.#onlyIn(document);
     let first: { rank: number; places: number[] } | null = null;
     for (const [rank, places] of this.placesIn(document))
       if (first === null || rank < first.rank) first = { rank, places };

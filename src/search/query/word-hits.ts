@@ -4,7 +4,8 @@ import { isWithin } from './proximity.ts';
 import type { Filter, Intersection, TextFilter } from './syntax.ts';
 import type { TextTerms } from './text-terms.ts';
 
-const STEPS_PER_PLACE = 20;
+const PART_STEPS = 300;
+const STEPS_PER_PLACE = 60;
 const NO_PLACES: readonly number[] = [];
 
 interface Conditions {
@@ -31,6 +32,7 @@ export class WordHits {
    * Of the terms that fit a pattern, only the first counts, as in Redis.
    */
   places(filter: Filter, isMatch: boolean): readonly number[] | null {
+    this.#budget.spendSteps(PART_STEPS);
     switch (filter.kind) {
       case 'text':
         return this.#conditions.termsOf(filter).firstIn(this.words)?.places ?? null;

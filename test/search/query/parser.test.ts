@@ -81,6 +81,7 @@ t.test('a query past a limit is refused after little work', async (t) => {
     ['1 '.repeat(100_000), /limited to 8192 conditions/],
     [`"${'aa '.repeat(100_000)}"`, /limited to 8192 conditions/],
     [`@title${'|body'.repeat(100_000)}:x`, /limited to 8192 conditions/],
+    [`%${'x'.repeat(2000)}%`, /limited to 1024 bytes/],
     ['('.repeat(100_000), /nested more than/],
     ['-'.repeat(100_000), /nested more than/],
     ['x'.repeat(2 ** 20 + 1), /limited to 1048576 bytes/],

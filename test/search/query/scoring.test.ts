@@ -53,6 +53,12 @@ t.test('a document has the score and the language of its own fields', async (t) 
   for (const line of ['a t häuser', 'b t häuser s 0.75', 'c t häuser l english s high'])
     run(`HSET ${line}`);
   t.equal(scored(h, 'haus', 'SCORER DOCSCORE'), 'b 0.750000 a 0.500000');
+  t.same(
+    run('FT.SEARCH i haus LIMIT 0 1'),
+    [2, 'b', ['t', utf8('häuser')]],
+    'they are not returned',
+  );
+  t.same(run('FT.AGGREGATE i haus LOAD *').slice(1), Array(2).fill(['t', utf8('häuser')]));
   run('HSET c l GERMAN');
   run('HSET a l french');
   t.equal(scored(h, 'haus', 'SCORER DOCSCORE'), 'b 0.750000 c 0.500000');
@@ -185,3 +191,18 @@ t.test(
     t.ok(found > CASES / 2, `${found} queries had matches`);
   },
 );
+
+t.test('with WITHSUFFIXTRIE, the end of a stem is not the end of a word', async (t) => {
+  const h = new Harness();
+  h.call('FT.CREATE', 'plain', 'SCHEMA', 't', 'TEXT');
+  h.call('FT.CREATE', 'trie', 'SCHEMA', 't', 'TEXT', 'WITHSUFFIXTRIE');
+  h.call('HSET', 'a', 't', 'running ponies');
+  const counts = (query) => ['plain', 'trie'].map((index) => h.call('FT.SEARCH', index, query)[0]);
+  t.same(
+    [counts('*oni'), counts('*ies')],
+    [
+      [1, 0],
+      [1, 1],
+    ],
+  );
+});
