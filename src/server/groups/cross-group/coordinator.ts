@@ -103,8 +103,9 @@ export class Coordinator implements Cluster, Destination {
   }
 
   lacksWords(index: string): boolean {
-    const keyspace = this.#host.node.replica?.keyspace;
-    const schema = keyspace && indexesOf(keyspace).find(index)?.schema;
+    const { replica } = this.#host.node;
+    if (replica === null || replica.snapshots.isLoading) return false;
+    const schema = indexesOf(replica.keyspace).find(index)?.schema;
     return schema !== undefined && ![...schema.fields.values()].some(isFullText);
   }
 
