@@ -53,6 +53,7 @@ export const MOVED = [
 /** Inner parts of a server that were merged or renamed: the released `module name`, and today's. */
 export const REPLACED = [
   ['server/groups/cross-group/commit-batching CommitBatching', 'server/groups/cross-group/job Job'],
+  ['commands/json/set assignOrFail', 'commands/json/set assignIfPossible'],
   ['server/proxy/lane Lane', 'server/proxy/client-queue ClientQueue'],
   ['server/proxy/lane Relay', 'server/proxy/client-queue ProxiedCommand'],
   ['server/proxy/lane Way', 'server/proxy/leader-connection LeaderConnection'],

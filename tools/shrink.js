@@ -62,6 +62,24 @@ writeFileSync(`${SERVER}.gz`, gzipSync(readFileSync(SERVER)), { flag: 'wx' });
 // Its path must still resolve.
 writeFileSync(SERVER, '');
 
+// The tool's file keeps its imports, which a direct `eval` of the unpacked rest can see.
+const ADMIN = 'dist/bundle/admin/main.js';
+const [, adminImports, adminBody] = /^((?:import [^;]* from "[^"]*";)+)(.*)$/s.exec(
+  readFileSync(ADMIN, 'utf8'),
+);
+const adminScript = `(async ($url) => {${adminBody.replaceAll('import.meta.url', '$url')}
+})
+//# sourceURL=balsa-admin.js`;
+writeFileSync(`${ADMIN}.gz`, gzipSync(adminScript), { flag: 'wx' });
+writeFileSync(
+  ADMIN,
+  `${adminImports}
+import { readFileSync as $read } from 'node:fs';
+import { gunzipSync as $gunzip } from 'node:zlib';
+await eval($gunzip($read(new URL('main.js.gz', import.meta.url))).toString())(import.meta.url);
+`,
+);
+
 function minify(folders, options) {
   return build({
     entryPoints: folders.flatMap(filesBelow).filter((file) => file.endsWith('.js')),
@@ -77,3 +95,8 @@ function minify(folders, options) {
 await minify(['dist/src'], { minify: true });
 // These run as they are, so their stack traces need the names.
 await minify(['dist/raftlog', 'dist/examples', 'dist/console'], { minifyWhitespace: true });
+
+// A module that had only types is left empty, so it takes no block.
+for (const file of filesBelow('dist/src'))
+  if (file.endsWith('.js') && readFileSync(file, 'utf8') === '"use strict";export{};\n')
+    writeFileSync(file, '');

@@ -69,6 +69,8 @@ async function bundle(name, contents) {
     },
     banner: { js: "'use strict';" },
     minifyWhitespace: true,
+    // Generated code, whose names tell nothing.
+    minify: name === 'snowball-stemmers',
     lineLimit: 500,
     metafile: true,
   });
