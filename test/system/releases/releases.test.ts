@@ -28,7 +28,14 @@ async function unpack(
   return { node, backup: path.join(folder, 'backup.balsa'), expected };
 }
 
-async function holds(t: Test, node: RealNode, values: Values, when: string): Promise<boolean> {
+/** Release 0.3 lists matches by key. The node has reached feature level 4, where that must be asked for. */
+function inOldOrder({ words, reply }: Values['probes'][number]): Values['probes'][number] {
+  const isByKey = words[0] === 'FT.SEARCH' && !words.includes('SORTBY');
+  return { words: isByKey ? [...words, 'SORTBY', '__key'] : words, reply };
+}
+
+async function holds(t: Test, node: RealNode, recorded: Values, when: string): Promise<boolean> {
+  const values = { ...recorded, probes: recorded.probes.map(inOldOrder) };
   const found = await readValues(
     node,
     values.probes.map(({ words }) => words),
