@@ -77,7 +77,8 @@ export class Router {
     const { refusal } = groups.quarantine;
     if (refusal !== null && session.transport.kind !== 'own')
       return { kind: 'refuse', reply: refusal };
-    if (isDriven(task.command, task.args) && session.transport.kind === 'socket')
+    const isOfSearch = task.command.group === 'search';
+    if (isOfSearch && isDriven(task.command, task.args) && session.transport.kind === 'socket')
       return session.pending > 0 ? EARLIER_COMMANDS : DRIVEN;
     const { slots } = replica.keyspace;
     if (slots !== null) {
