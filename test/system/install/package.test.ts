@@ -146,6 +146,7 @@ t.test('Windows gets launchers for Node.js, and Linux the shell script', async (
 t.test('the programs of a packed fresh clone run', async (t) => {
   const bin = path.join(app, 'node_modules/.bin');
   t.match(await node(path.join(bin, 'balsa-server'), '--version'), manifest.version);
+  t.match(await node(path.join(bin, 'balsa-admin'), '--help'), 'balsa-admin backup');
   t.match(await useCluster(bin), 'reply :42');
   const options = ['--tls', '--nodes', '1', '--port', String(await freePort())];
   t.match(await node(path.join(bin, 'balsa-cluster'), ...options, '--', 'true'), 'leader');
