@@ -1,3 +1,4 @@
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { canonical, type StreamId, type Uint64 } from '../../keyspace/stream/id.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
@@ -25,6 +26,11 @@ interface Release {
 
 const FATAL_COUNT: bigint = 2n ** 63n - 1n;
 const PENDING_BYTES = 100;
+const MAX_IDS: number = 2 ** 31 - 1;
+const NO_ID_COUNT = new ErrorReply('ERR numids must be a positive integer');
+const WRONG_ID_COUNT = new ErrorReply("ERR number of IDs doesn't match numids");
+/** For a count beyond {@link MAX_IDS}. Feature level 3 takes it for a count that does not match. */
+const HUGE_ID_COUNT = new ErrorReply(NO_ID_COUNT.text);
 
 function readMode(args: Args): Release['count'] | ErrorReply {
   if (args.is(3, 'SILENT')) return 'one-less';
@@ -60,8 +66,9 @@ function readRelease(args: Args): Release | ErrorReply {
 
 function readIdCount(args: Args, i: number): number | ErrorReply {
   const count = readNumber(args, i);
-  if (isError(count) || count < 1) return new ErrorReply('ERR numids must be a positive integer');
-  return i + count < args.count ? count : new ErrorReply("ERR number of IDs doesn't match numids");
+  if (isError(count) || count < 1) return NO_ID_COUNT;
+  if (count > MAX_IDS) return HUGE_ID_COUNT;
+  return i + count < args.count ? count : WRONG_ID_COUNT;
 }
 
 function readIds(args: Args, from: number, count: number): StreamId[] | ErrorReply {
@@ -84,6 +91,7 @@ function readRetryCount(args: Args, i: number): Uint64 | ErrorReply {
 function runNack(context: RunContext, { key, group, release }: NackRequest): Reply {
   const found = findGroup(context.db, key, group) ?? noKeyOrGroup(key, group);
   if (isError(found)) return found;
+  if (release === HUGE_ID_COUNT && context.keyspace.level < FOURTH_LEVEL) return WRONG_ID_COUNT;
   return isError(release) ? release : releaseEntries(context, key, found, release).length;
 }
 

@@ -68,3 +68,18 @@ t.test('replicas get commands of Redis 7.0, from which balsa releases the same',
   const h = after(...effects);
   t.same([consumers(h), claimed(h)], [['c'], ORDER]);
 });
+
+t.test(
+  'a count beyond 31 bits is no count, as in Redis 8.8, from feature level 4 on',
+  async (t) => {
+    const h = new Harness();
+    h.call('XGROUP', 'CREATE', 'x', 'g', '$', 'MKSTREAM');
+    const error = (count) => h.call('XNACK', 'x', 'g', 'FATAL', 'IDS', count, '1').error;
+    t.match(['2147483647', '2147483648'].map(error), [
+      /doesn't match numids/,
+      /must be a positive/,
+    ]);
+    h.keyspace.level = 3;
+    t.match(error('2147483648'), /doesn't match numids/);
+  },
+);
