@@ -112,12 +112,12 @@ t.test('what balsa lacks halts the stream, and only indexes can be passed over',
   const { cluster, source, ask, caughtUp, info } = following(4);
   caughtUp();
   source.write(
-    words('_FT._CREATEIFNX i SCHEMA t TEXT WEIGHT 2'),
+    words('_FT._CREATEIFNX i SCHEMA t TEXT PHONETIC dm:en'),
     words('SET k v'),
     words('FT.SUGADD s hello 1'),
   );
   pass(cluster, 500);
-  t.match(info(), /halted.*WEIGHT.*set replica-search-indexes no/s);
+  t.match(info(), /halted.*PHONETIC.*set replica-search-indexes no/s);
   t.match(ask(words('GET k'), words('REPLICAOF NO ONE')), [null, 'ERR']);
   ask(words('CONFIG SET replica-search-indexes no'), ['REPLICAOF', source.host, '6379']);
   pass(cluster, 2000);
