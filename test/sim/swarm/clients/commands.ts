@@ -16,7 +16,7 @@ const NOT_IN_SCRIPTS = /^(select|[hsz]?scan|randomkey|object|xinfo|geo\w+|b[lrz]
 
 /** Errors of commands that are invalid on purpose, or meet a value of another type. */
 export const OF_INVALID_COMMANDS: RegExp =
-  /^(?!ERR (internal|the command would))(ERR|WRONGTYPE|NOGROUP|BUSYGROUP|BUSYKEY|INVALIDOBJ|NONEXISTENT|SYNTAXERR|OUTOFBOUNDARIES) /;
+  /^(?!ERR (internal|the command would))(ERR|WRONGTYPE|NOGROUP|BUSYGROUP|BUSYKEY|INVALIDOBJ|NONEXISTENT|SYNTAXERR|OUTOFBOUNDARIES|OVERFLOW) /;
 
 /** The generators draw these one by one; here {@link inTransaction} does. */
 export function isPlainCommand(name: string): boolean {
