@@ -107,6 +107,8 @@ class Translation {
     const { options } = this.#source;
     const parts = clauses.map((part) => this.filter(part, scope));
     if (parts.length === 1) return parts[0] as Filter;
+    // As in Redis, an intersection that may look in no field has no matches, even if it only negates.
+    if (scope !== null && common(scope, this.#allowed)?.length === 0) return NOTHING;
     const all = { kind: 'and', parts, weight: clause.weight ?? 1 } as const;
     if (clause.isPhrase === true) return { ...all, slop: 0, isInOrder: true };
     const isInOrder = options.isInOrder || clause.isInOrder === true;

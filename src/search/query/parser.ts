@@ -29,6 +29,13 @@ const PHRASE_PART = /[\w$\x80-\xff]+|\\./gs;
 /** Null: only stop words, which count as not written. */
 type Parsed = Clause | null;
 
+/**
+ * From dialect 2 on, Redis tells a union of plain text from a mixed one, which names a field. The first ends
+ * before a field once it has three parts, so the tag in `a|b|c @f:{x}` filters all of them. In the second,
+ * further plain text begins a union of its own.
+ */
+type UnionKind = 'text' | 'mixed';
+
 export function parseQuery(schema: Schema, options: QueryOptions, budget: Budget): Query {
   return new Parser(new QuerySource(schema, options, budget)).query();
 }
@@ -41,6 +48,8 @@ class Parser {
   readonly #vectors: VectorClauses;
   readonly #isDialect1: boolean;
   #depth = 0;
+  /** The number of conditions so far that name a field. */
+  #fieldConditions = 0;
 
   constructor(source: QuerySource) {
     this.#source = source;
@@ -61,22 +70,44 @@ class Parser {
     return { filter: filterOf(whole, this.#source), distances: this.#vectors.distances, nearest };
   }
 
-  /** The operand of an operator with this precedence. */
-  #expression(operator: number): Parsed {
+  /**
+   * The operand of an operator with this precedence. `union` is given for the third and later parts of a
+   * union, and says what the earlier ones are.
+   */
+  #expression(operator: number, union?: UnionKind): Parsed {
     if (++this.#depth > MAX_DEPTH)
       refuse(`Syntax error: the query is nested more than ${MAX_DEPTH} deep`);
     const lexer = this.#lexer;
-    const { tokens, and, or } = this.#precedence;
+    const { and, or } = this.#precedence;
+    const fieldsBefore = this.#fieldConditions;
+    const isText = (): boolean => this.#fieldConditions === fieldsBefore;
     let left = this.#operand();
-    while ((tokens[lexer.next.kind] ?? 0) > operator) {
+    let ownUnion: UnionKind | undefined;
+    while (this.#continues(operator, isText() ? union : undefined)) {
       if (lexer.next.kind === '=>') {
-        if (lexer.matchAt(lexer.next.end, /\s*\[/y) !== undefined) break;
+        if (!this.#seesAttributes) break;
         this.#attributes(left);
-      } else if (lexer.skip('|')) left = joined('or', left, this.#expression(or), this.#isDialect1);
-      else left = this.#intersection(left, and);
+      } else if (lexer.skip('|')) {
+        left = joined('or', left, this.#expression(or, ownUnion), this.#isDialect1);
+        if (!this.#isDialect1) ownUnion = isText() ? 'text' : 'mixed';
+      } else {
+        left = this.#intersection(left, and);
+        ownUnion = undefined;
+      }
     }
     this.#depth--;
     return left;
+  }
+
+  /** Whether an operand goes on over the next token. `union` is the one that it extends by plain text. */
+  #continues(operator: number, union: UnionKind | undefined): boolean {
+    const { kind } = this.#lexer.next;
+    if (union === 'text' && this.#seesField) return false;
+    return (union === 'mixed' && kind === '|') || (this.#precedence.tokens[kind] ?? 0) > operator;
+  }
+
+  get #seesField(): boolean {
+    return this.#lexer.next.kind === 'field' || this.#seesMissing;
   }
 
   /** Numbers and patterns bind to what precedes them. A loop takes them, however many they are. */
@@ -110,6 +141,7 @@ class Parser {
   #operand(): Parsed {
     const lexer = this.#lexer;
     this.#source.countCondition();
+    if (this.#seesField) this.#fieldConditions++;
     if (this.#seesMissing) return this.#missing();
     if (this.#source.seesValue) return this.#words();
     const token = lexer.take();

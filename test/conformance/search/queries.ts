@@ -96,6 +96,15 @@ class QueryMaker {
     return blob([this.random.float() * 10, this.random.float() * 10]);
   }
 
+  /** A long row of operands, whose meaning only the precedence decides. */
+  chain(): string {
+    const { random } = this;
+    const prefix = () => pick(random, ['', '', '', '', '', '-', '@title:', '@body:']);
+    const operand = () => (random.chance(0.75) ? prefix() + this.word() : this.condition());
+    const rest = () => pick(random, [' ', '|', '|']) + operand();
+    return operand() + Array.from({ length: 2 + random.below(6) }, rest).join('');
+  }
+
   expression(depth: number, isText: boolean): string {
     const { random } = this;
     if (depth === 0 || random.chance(0.2))
@@ -121,7 +130,9 @@ class QueryMaker {
 
 export function randomQuery(random: Prng): RandomQuery {
   const maker = new QueryMaker(random);
-  let text = random.chance(0.04) ? '*' : maker.expression(1 + random.below(3), false);
+  let text = '*';
+  if (random.chance(0.15)) text = maker.chain();
+  else if (random.chance(0.95)) text = maker.expression(1 + random.below(3), false);
   if (maker.dialect > 1 && random.chance(0.06))
     text = `(${text})=>[KNN ${1 + random.below(10)} @vec ${maker.value(maker.vector(), 1)} AS far]`;
   const { parameters, dialect } = maker;

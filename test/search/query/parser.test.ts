@@ -38,6 +38,24 @@ t.test('operators reach as far as in the dialects 1 and 2 of Redis', async (t) =
     t.same([keys(h, query), keys(h, query, 'DIALECT', '2')], expected, query);
 });
 
+t.test('from dialect 2 on, a field after three alternative words filters them all', async (t) => {
+  const h = shoeShop();
+  for (const [query, expected] of [
+    ['socks|road @n:[1 2]', 'bc'],
+    ['socks|road|leather @n:[1 2]', 'ac'],
+    ['socks|road|leather boots @g:{red}', 'ac'],
+    ['(socks|road)|leather @n:[1 2]', 'abc'],
+    ['@n:[4 4]|socks|road|large @n:[2 2]', 'abcd'],
+    ['@n:[4 4]|none|socks|road|large @n:[2 2]', 'ad'],
+    [Array(1000).fill('@n:[4 4]|socks|road').join('|'), 'bcd'],
+  ])
+    t.equal(keys(h, query, 'DIALECT', '2'), expected, query.slice(0, 50));
+});
+
+t.test('an intersection in no field matches nothing', async (t) => {
+  t.equal(keys(shoeShop(), '@code:(-socks ~road)', 'INFIELDS', '1', 'body', 'DIALECT', '2'), '');
+});
+
 t.test(
   'a tag is found with escapes, in quotes, in a parameter, and as it is written',
   async (t) => {
