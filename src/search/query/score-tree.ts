@@ -71,6 +71,9 @@ export function scoreTree(root: Filter, { terms }: Statistics): ScoreNode | null
       }
       case 'all':
         return { kind: 'all', filter, weight: 1 };
+      case 'missing':
+        // It counts only as an optional part, which gives it a weight.
+        return { kind: 'all', filter, weight: 0 };
       case 'range':
       case 'circle':
         return { kind: 'range', filter, weight: 1 };

@@ -67,7 +67,8 @@ export function differenceOf(words, ours, theirs): Difference | null {
  * When Redis skips ahead in a union, such as that of a word and its stem, it keeps only one of the parts that
  * the next document has. So its score, and where its words stand, depend on the documents before it.
  */
-export const DEPENDS_ON_NEIGHBOURS = 'Redis agrees when it is asked for each document alone';
+export const DEPENDS_ON_NEIGHBOURS =
+  'Redis agrees on each document alone, or written in another order';
 
 /** Undefined: no known reason explains it. */
 export function reasonFor(
@@ -86,13 +87,14 @@ export function reasonFor(
   if (aspect === 'order' && query.includes('KNN') && !words.includes('SORTBY'))
     return 'KNN without SORTBY comes by distance';
   const hasConditions = /[{[]|ismissing|@price/.test(query.replaceAll('=>{', ''));
-  if (aspect === 'scores' && hasConditions && words.some((word) => /^(TFIDF|BM25$)/.test(word)))
-    return 'TFIDF and BM25 of Redis measure distances to tags and numbers';
+  const measuresDistances = words.some((word) => /^(TFIDF|BM25$)/.test(word));
+  if (aspect === 'scores' && measuresDistances && (hasConditions || query.includes('~')))
+    return 'TFIDF and BM25 of Redis measure distances to tags, numbers and optional parts';
   if (query.includes('$slop') && (hasConditions || query.split('$slop').length > 2))
     return 'a slop in Redis takes in tags, numbers or another slop';
-  if (aspect === 'matches' && /\((\w{3})\w* \1\w*\)=>\{\$slop/.test(query))
+  if (aspect === 'matches' && /\((\w{3})[^ )]* \1[^ )]*\)=>\{\$slop/i.test(query))
     return 'a slop in Redis can miss two words with one stem';
-  if (aspect === 'scores' && query.includes('~'))
-    return 'Redis scores an optional part by a neighbouring document';
+  if (aspect === 'scores' && /~.*~/.test(query))
+    return 'Redis scores an optional part of an optional part that is absent';
   return undefined;
 }

@@ -24,6 +24,7 @@ const cluster = await RealCluster.start(1, ['--raft.log-fsync', 'no']);
 const balsa = await RedisServer.to((await cluster.leader()).port);
 const redis = await RedisServer.start(redis8(), ['--loadmodule', MODULE]);
 const counts = new Map<string, number>();
+let documents: string[][] = [];
 const both = (commands: string[][]) => Promise.all([balsa.batch(commands), redis.batch(commands)]);
 
 /** Returns whether the difference is to be shown. */
@@ -39,14 +40,37 @@ function shown(reply, key: string | undefined): string {
   return Array.isArray(reply) ? `${reply[0]} matches, ${key} ${hit}` : JSON.stringify(reply);
 }
 
-/** The first of these keys for which the servers still differ when a search is limited to it. */
-async function differenceAlone(words: string[], keys: string[]) {
+/** Writes the documents again, with this one first or last. Their statistics stay the same. */
+async function moveDocument(key: string, end: 'first' | 'last'): Promise<void> {
+  const [create, ...writes] = documents;
+  const moved = writes.filter((words) => words[1] === key);
+  const others = writes.filter((words) => words[1] !== key);
+  const order = end === 'first' ? [...moved, ...others] : [...others, ...moved];
+  await both([['FLUSHALL'], create, ...order]);
+}
+
+/** The differences that remain when a search is limited to each of these keys. */
+async function differencesAlone(words: string[], keys: string[]) {
   const commands = keys.map((key) => [...words, 'INKEYS', '1', key]);
   const [ours, theirs] = await both(commands);
-  for (const [i, command] of commands.entries()) {
+  return commands.flatMap((command, i) => {
     const difference = differenceOf(command, ours[i], theirs[i]);
-    if (difference !== null) return { difference, ours: ours[i], theirs: theirs[i] };
+    return difference ? [{ key: keys[i], difference, ours: ours[i], theirs: theirs[i] }] : [];
+  });
+}
+
+async function agreesElsewhere(words: string[], key: string): Promise<boolean> {
+  for (const end of ['first', 'last'] as const) {
+    await moveDocument(key, end);
+    if ((await differencesAlone(words, [key])).length === 0) return true;
   }
+  return false;
+}
+
+/** The first difference in these keys that does not depend on their neighbours. */
+async function lastingDifference(words: string[], keys: string[]) {
+  for (const found of await differencesAlone(words, keys))
+    if (!(await agreesElsewhere(words, found.key))) return found;
   return null;
 }
 
@@ -63,7 +87,7 @@ async function search(): Promise<void> {
   }
   const { aspect, keys } = difference;
   const isOfDocuments = keys.length > 0 && aspect !== 'order';
-  const found = isOfDocuments ? await differenceAlone(words, keys) : { difference, ours, theirs };
+  const found = isOfDocuments ? await lastingDifference(words, keys) : { difference, ours, theirs };
   const reason = found
     ? reasonFor(found.difference, words, found.ours, found.theirs)
     : DEPENDS_ON_NEIGHBOURS;
@@ -93,8 +117,10 @@ async function aggregate(): Promise<void> {
 
 try {
   for (let done = 0; done < COMMANDS; done++) {
-    if (done % COMMANDS_PER_DATASET === 0)
-      await both([['FLUSHALL'], ...dataset(random, 30 + random.below(300))]);
+    if (done % COMMANDS_PER_DATASET === 0) {
+      documents = dataset(random, 30 + random.below(300));
+      await both([['FLUSHALL'], ...documents]);
+    }
     await (done % 4 === 0 ? aggregate() : search());
   }
 } finally {

@@ -206,3 +206,12 @@ t.test('with WITHSUFFIXTRIE, the end of a stem is not the end of a word', async 
     ],
   );
 });
+
+t.test('a missing field adds to the score only as an optional part', async (t) => {
+  const h = new Harness();
+  h.call('FT.CREATE', 'i', 'SCHEMA', 't', 'TEXT', 'g', 'TAG', 'INDEXMISSING');
+  h.call('HSET', 'a', 't', 'aa bb');
+  h.call('HSET', 'b', 't', 'aa cc dd', 'g', 'x');
+  t.equal(scored(h, 'ismissing(@g)', 'DIALECT 2'), 'a 0.000000');
+  t.equal(scored(h, '~ismissing(@g)', 'DIALECT 2'), 'a 1.089109 b 0.000000');
+});
