@@ -55,6 +55,13 @@ export class Dictionary implements CellOwners {
     return textAt(bytes, at + TEXT_AT, at + TEXT_AT + view.getUint16(at + OWNER_BYTES, true));
   }
 
+  /** The length of {@link text}. */
+  length(id: number): number {
+    const at = this.#offsets.get(id);
+    if (at === IN_HEAP) return this.text(id).length;
+    return this.#slab(id).view.getUint16(at + OWNER_BYTES, true);
+  }
+
   /** {@link NONE} if the text has no id. */
   find(text: string): number {
     return this.#idAt(this.#seek(text), text);
@@ -100,8 +107,8 @@ export class Dictionary implements CellOwners {
   }
 
   /**
-   * Goes through the ids in order. `visit` returns a text behind that of its id, and the walk skips to the
-   * first that is not before it.
+   * Goes through the ids in order. `visit` returns a text, and the walk skips to the first later id that is
+   * not before it.
    */
   walk(visit: (id: number) => string): void {
     for (let position = 0, id = this.#order.at(0); id !== NONE; id = this.#order.at(position)) {

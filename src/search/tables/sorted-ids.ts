@@ -51,7 +51,7 @@ export class SortedIds {
     return (number << BLOCK_BITS) | offset;
   }
 
-  /** Like {@link seek}, for a position that is known to be behind `from`, and often right behind it. */
+  /** Like {@link seek}, among the positions behind `from`. It is quick if the wanted one is near. */
   seekAfter(from: number, isBefore: (id: number) => boolean): number {
     const { ids, count } = this.#block(from >>> BLOCK_BITS);
     for (let low = (from & BLOCK_MASK) + 1, stride = 1; low + stride <= count; stride *= 4) {
@@ -67,7 +67,10 @@ export class SortedIds {
       }
       return (from & ~BLOCK_MASK) | low;
     }
-    return this.seek(isBefore);
+    const isInLastBlock = from >>> BLOCK_BITS === this.#blocks.length - 1;
+    const next =
+      (from & BLOCK_MASK) + 1 < count || isInLastBlock ? from + 1 : (from | BLOCK_MASK) + 1;
+    return Math.max(next, this.seek(isBefore));
   }
 
   /** {@link NONE} at the end. */

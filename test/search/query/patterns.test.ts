@@ -40,3 +40,34 @@ t.test('fuzzy words and wildcards find what a comparison with every term finds',
   }
   t.ok(found > 30);
 });
+
+function finder(terms: string[]) {
+  const dictionary = new Dictionary({ bytes: 0 });
+  for (const term of terms) dictionary.intern(term);
+  return (text, more) =>
+    Array.from(fittingTerms(dictionary, { ...exactly(text), ...more }, new Budget()), (id) =>
+      dictionary.text(id),
+    );
+}
+
+t.test('terms that are not UTF-8 hide no others from a fuzzy word', async (t) => {
+  const random = new Prng(2, SEED);
+  const word = (letters) => Array.from({ length: random.below(6) }, () => pick(random, letters));
+  const valid = [...'abcé€'].map(utf8);
+  const words = Array.from({ length: 3000 }, () => word([...valid, '\xc3', '\xe2\x82']));
+  const find = finder(words.map((letters) => letters.join('')));
+  const compact = (letters) => letters.map((one) => valid.indexOf(one) + 1).join('');
+  for (let i = 0; i < 12; i++) {
+    const [wanted, edits] = [word(valid), 1 + (i % 3)];
+    const near = words.filter((one) => distance(compact(one), compact(wanted)) <= edits);
+    t.same(find(wanted.join(''), { edits }), [...new Set(near.map((one) => one.join('')))].sort());
+  }
+});
+
+t.test('a backslash makes a wildcard an ordinary character', async (t) => {
+  const find = finder(['a*', 'a?', 'a\\', 'ab']);
+  const found = ['a\\*', '*\\?', 'a\\\\', 'a\\', '\\a**b'].map((text) =>
+    find(text, { hasWildcards: true }),
+  );
+  t.same(found, [['a*'], ['a?'], ['a\\'], ['a\\'], ['ab']]);
+});
