@@ -7,12 +7,15 @@ import type { QueryOptions } from './options.ts';
 import { spread } from './proximity.ts';
 import { estimate, type ScoreNode, scoreTree, termFilters } from './score-tree.ts';
 import { type Corpus, hyperbolicTangent, SCORERS, type Scorer } from './scorers.ts';
+import { combined, SparseSums } from './sparse-sums.ts';
 import type { Statistics } from './statistics.ts';
 import type { Filter, TextFilter } from './syntax.ts';
 import { termLists } from './term-lists.ts';
 import { prefersRecords, wordsOf } from './text-terms.ts';
 
+/** The steps for scoring a document by one term, and for passing over one that lacks it. */
 const SCORE_STEPS = 30;
+const PLACE_STEPS = 10;
 /** Postings that matching has kept are gone through so many times faster than others. */
 const KEPT_SPEEDUP = 8;
 
@@ -60,11 +63,12 @@ export class Scoring {
   readonly #corpus: Corpus;
   readonly #root: ScoreNode | null;
   readonly #lengths: Column | null;
+  readonly #sums: SparseSums;
   /** The documents whose places are in the scratch. */
   #placed: Int32Array = new Int32Array(0);
   #places: Int32Array = this.#placed;
 
-  private constructor(parts: Parts, scorer: Scorer, statistics: Statistics) {
+  private constructor(parts: Parts, scorer: Scorer, statistics: Statistics, count: number) {
     const { documents, length } = statistics;
     this.#index = parts.index;
     this.#matcher = parts.matcher;
@@ -73,6 +77,7 @@ export class Scoring {
     this.#scorer = scorer;
     this.#corpus = { documents, averageLength: length / (documents || 1) };
     this.#lengths = parts.index.text?.lengths ?? null;
+    this.#sums = new SparseSums(count, scorer.takesBest === true);
     this.#root = scoreTree(parts.filter, statistics);
   }
 
@@ -86,7 +91,7 @@ export class Scoring {
       return new Float64Array(documents.length);
     const statistics = options.statistics ?? own();
     if (scorer.needsWords && statistics.length === 0) return new Float64Array(documents.length);
-    const scoring = new Scoring(parts, scorer, statistics);
+    const scoring = new Scoring(parts, scorer, statistics, documents.length);
     try {
       return scoring.#final(documents);
     } finally {
@@ -142,48 +147,54 @@ export class Scoring {
   #scores(node: ScoreNode, documents: Int32Array): Float64Array {
     const scores = new Float64Array(documents.length);
     this.#budget.spendSteps(documents.length * SCORE_STEPS);
-    if (node.kind === 'term') {
-      this.#addTerm(node, documents, scores, false);
-      return scores;
-    }
+    if (this.#addDirectly(node, documents, scores, false)) return scores;
     if (node.kind === 'and')
-      for (const part of node.parts) this.#add(part, documents, documents, scores);
+      for (const part of node.parts) this.#add(part, documents, scores, false, true);
     else if (node.kind === 'or')
-      for (const part of node.parts) this.#addIfMatched(part, documents, scores, true);
-    else if (node.kind === 'optional') {
-      if (node.part !== null) this.#addIfMatched(node.part, documents, scores, false);
-    } else if (node.kind === 'all' || (node.kind === 'range' && this.#scorer.countsRanges))
+      for (const part of node.parts)
+        this.#add(part, documents, scores, this.#scorer.takesBest === true, false);
+    else
       for (let i = 0; i < scores.length; i++) scores[i] = this.#term(1, 1, documents[i] as number);
     if (node.weight !== 1)
       for (let i = 0; i < scores.length; i++) scores[i] = (scores[i] as number) * node.weight;
     return scores;
   }
 
-  #addIfMatched(
+  /** Adds the scores of a node that needs no array of its own. Returns false for any other. */
+  #addDirectly(
     node: ScoreNode,
     documents: Int32Array,
     into: Float64Array,
-    isUnion: boolean,
-  ): void {
-    if (node.kind === 'none') return;
-    const matching = hasOnlyTerms(node)
-      ? documents
-      : this.#matcher.narrow(node.filter, documents.slice());
-    this.#add(node, matching, documents, into, isUnion && this.#scorer.takesBest === true);
+    takesBest: boolean,
+  ): boolean {
+    if (node.kind === 'term') {
+      this.#addTerm(node, documents);
+      this.#sums.moveTo(into, 1, takesBest);
+    } else if (node.kind === 'or' && node.parts.every(isTerm)) {
+      for (const part of node.parts) this.#addTerm(part, documents);
+      this.#sums.moveTo(into, node.weight, takesBest);
+    } else if (node.kind === 'optional') {
+      if (node.part === null) return true;
+      const part = { ...node.part, weight: node.part.weight * node.weight };
+      this.#add(part, documents, into, takesBest, false);
+    } else return node.kind === 'none' || (node.kind === 'range' && !this.#scorer.countsRanges);
+    return true;
   }
 
-  /** `some` are among `documents`, in the same order. */
+  /** Adds the scores of those documents that match the node. `areMatches` says that all do. */
   #add(
     node: ScoreNode,
-    some: Int32Array,
     documents: Int32Array,
     into: Float64Array,
-    takesBest = false,
+    takesBest: boolean,
+    areMatches: boolean,
   ): void {
-    if (node.kind === 'term') {
-      this.#addTerm(node, documents, into, takesBest);
-      return;
-    }
+    if (this.#addDirectly(node, documents, into, takesBest)) return;
+    this.#budget.spendSteps(documents.length * PLACE_STEPS);
+    const some =
+      areMatches || hasOnlyTerms(node)
+        ? documents
+        : this.#matcher.narrow(node.filter, documents.slice());
     const scores = this.#scores(node, some);
     for (let i = 0, place = 0; i < some.length; i++, place++) {
       while (documents[place] !== some[i]) place++;
@@ -214,30 +225,31 @@ export class Scoring {
     for (let i = 0; i < placed.length; i++) places[placed[i] as number] = 0;
   }
 
-  /** Of the terms that fit a pattern, the first that a document has counts. */
-  #addTerm(node: TermNode, documents: Int32Array, into: Float64Array, takesBest: boolean): void {
+  /** Adds to the sums. Of the terms that fit a pattern, the first that a document has counts. */
+  #addTerm(node: TermNode, documents: Int32Array): void {
     const { filter, counts, weight } = node;
     const known = new Map<string, number>(counts);
     this.#budget.put(counts.length);
-    this.#budget.spendSteps(documents.length * SCORE_STEPS);
     const rarityOf = (term: string): number =>
       this.#scorer.rarity(this.#corpus, known.get(term) ?? 0);
-    const add = (place: number, rarity: number, frequency: number): void => {
-      const score = weight * this.#term(rarity, frequency, documents[place] as number);
-      into[place] = combined(into[place] as number, score, takesBest);
-    };
-    if (filter.kind === 'text' && this.#addByRecords(filter, documents, rarityOf, add)) return;
+    if (filter.kind === 'text' && this.#addByRecords(filter, weight, documents, rarityOf)) return;
     const places = this.#placesOf(documents);
     const lists = termLists(this.#index, this.#matcher, filter, this.#budget);
     const isScored = lists.length > 1 ? new Uint8Array(documents.length) : null;
+    const postings = lists.reduce((sum, { count }) => sum + count, 0);
+    this.#budget.spendSteps(
+      Math.min(postings, documents.length) * SCORE_STEPS + (isScored?.length ?? 0),
+    );
     for (const list of lists) {
       const rarity = rarityOf(list.text);
       const { documents: found, frequencies, count } = list.read(documents);
       for (let i = 0; i < count; i++) {
-        const place = (places[found[i] as number] as number) - 1;
+        const document = found[i] as number;
+        const place = (places[document] as number) - 1;
         if (place === -1 || (isScored !== null && isScored[place] === 1)) continue;
         if (isScored !== null) isScored[place] = 1;
-        add(place, rarity, frequencies === undefined ? 1 : (frequencies[i] as number));
+        const frequency = frequencies === undefined ? 1 : (frequencies[i] as number);
+        this.#sums.add(place, weight * this.#term(rarity, frequency, document));
       }
     }
   }
@@ -245,9 +257,9 @@ export class Scoring {
   /** Returns false if the posting lists are quicker. */
   #addByRecords(
     filter: TextFilter,
+    weight: number,
     documents: Int32Array,
     rarityOf: (term: string) => number,
-    add: (place: number, rarity: number, frequency: number) => void,
   ): boolean {
     const { text, keys } = this.#index;
     if (text === null) return false;
@@ -265,14 +277,15 @@ export class Scoring {
       if (first === null) continue;
       const { rank, places } = first;
       rarities[rank] ??= rarityOf(dictionary.text(terms.ids[rank] as number));
-      add(i, rarities[rank], terms.frequency(words, rank, places));
+      const frequency = terms.frequency(words, rank, places);
+      this.#sums.add(i, weight * this.#term(rarities[rank], frequency, document));
     }
     return true;
   }
 }
 
-function combined(sum: number, score: number, takesBest: boolean): number {
-  return takesBest ? Math.max(sum, score) : sum + score;
+function isTerm(node: ScoreNode): node is TermNode {
+  return node.kind === 'term';
 }
 
 function hasOnlyTerms(node: ScoreNode): boolean {
