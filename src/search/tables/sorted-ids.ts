@@ -5,6 +5,8 @@ const BLOCK_BITS = 9;
 const BLOCK_IDS: number = 1 << BLOCK_BITS;
 const BLOCK_MASK: number = BLOCK_IDS - 1;
 const HALF: number = BLOCK_IDS / 2;
+/** Each step of a search from a known position is so many times as long as the last. */
+const GALLOP = 8;
 
 /** The positions from `start` up to, but without, `end`. */
 export interface Span {
@@ -34,16 +36,44 @@ export class SortedIds {
 
   /** The position of the first id that is not before the wanted one. */
   seek(isBefore: (id: number) => boolean): number {
-    let number = 0;
-    for (let high = this.#blocks.length - 1; number < high; ) {
+    return this.#seekAmong(0, this.#blocks.length - 1, isBefore);
+  }
+
+  /** Like {@link seek}, among the positions behind `from`. It is quick if the wanted one is near. */
+  seekAfter(from: number, isBefore: (id: number) => boolean): number {
+    const number = from >>> BLOCK_BITS;
+    const { ids, count } = this.#block(number);
+    for (let low = (from & BLOCK_MASK) + 1, stride = 1; low < count; stride *= GALLOP) {
+      const high = Math.min(low + stride, count) - 1;
+      if (!isBefore(ids[high] as number)) return this.#seekIn(number, low, high, isBefore);
+      low = high + 1;
+    }
+    const last = this.#blocks.length - 1;
+    for (let low = number + 1, stride = 1; low <= last; stride *= GALLOP) {
+      const high = Math.min(low + stride - 1, last);
+      if (high === last || !isBefore(this.#lastOf(high)))
+        return this.#seekAmong(low, high, isBefore);
+      low = high + 1;
+    }
+    return (number << BLOCK_BITS) | count;
+  }
+
+  /** Searches the blocks from `first` to `last`. */
+  #seekAmong(first: number, last: number, isBefore: (id: number) => boolean): number {
+    let number = first;
+    for (let high = last; number < high; ) {
       const middle = (number + high) >>> 1;
-      const { ids, count } = this.#block(middle);
-      if (isBefore(ids[count - 1] as number)) number = middle + 1;
+      if (isBefore(this.#lastOf(middle))) number = middle + 1;
       else high = middle;
     }
-    const { ids, count } = this.#block(number);
-    let offset = 0;
-    for (let high = count; offset < high; ) {
+    return this.#seekIn(number, 0, this.#block(number).count, isBefore);
+  }
+
+  /** Searches the offsets from `first` to `last` of one block. */
+  #seekIn(number: number, first: number, last: number, isBefore: (id: number) => boolean): number {
+    const { ids } = this.#block(number);
+    let offset = first;
+    for (let high = last; offset < high; ) {
       const middle = (offset + high) >>> 1;
       if (isBefore(ids[middle] as number)) offset = middle + 1;
       else high = middle;
@@ -51,26 +81,9 @@ export class SortedIds {
     return (number << BLOCK_BITS) | offset;
   }
 
-  /** Like {@link seek}, among the positions behind `from`. It is quick if the wanted one is near. */
-  seekAfter(from: number, isBefore: (id: number) => boolean): number {
-    const { ids, count } = this.#block(from >>> BLOCK_BITS);
-    for (let low = (from & BLOCK_MASK) + 1, stride = 1; low + stride <= count; stride *= 4) {
-      let high = low + stride - 1;
-      if (isBefore(ids[high] as number)) {
-        low = high + 1;
-        continue;
-      }
-      while (low < high) {
-        const middle = (low + high) >>> 1;
-        if (isBefore(ids[middle] as number)) low = middle + 1;
-        else high = middle;
-      }
-      return (from & ~BLOCK_MASK) | low;
-    }
-    const isInLastBlock = from >>> BLOCK_BITS === this.#blocks.length - 1;
-    const next =
-      (from & BLOCK_MASK) + 1 < count || isInLastBlock ? from + 1 : (from | BLOCK_MASK) + 1;
-    return Math.max(next, this.seek(isBefore));
+  #lastOf(number: number): number {
+    const { ids, count } = this.#block(number);
+    return ids[count - 1] as number;
   }
 
   /** {@link NONE} at the end. */
