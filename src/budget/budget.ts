@@ -15,15 +15,15 @@ export const HEAP_PART = 16;
 const READ_FACTOR = 4;
 
 /** Steps per element, by how it is reached; measured with millions of them. */
-const LOOK_STEPS = 50;
-const FIND_STEPS = 400;
-const PUT_STEPS = 700;
+export const LOOK_STEPS = 50;
+export const FIND_STEPS = 400;
+export const PUT_STEPS = 700;
 const COMPARE_STEPS = 50;
 /** Per char that is hashed (the slowest), compared or copied. */
 const CHAR_STEPS = 3;
 /** Bytes per element besides its text: in a reply, and in a new collection. */
 const ANSWERED_BYTES = 16;
-const KEPT_BYTES = 80;
+export const KEPT_BYTES = 80;
 /** Large strings count for less: they live outside the heap, and only a full heap ends the process. */
 const RAW_PART = 4;
 
@@ -156,6 +156,12 @@ export class Budget {
   spendBytes(count: number): void {
     this.#bytes -= count;
     if (this.#bytes < 0) this.#over();
+  }
+
+  /** Refuses work at once that what is left cannot pay for. Otherwise it charges nothing. */
+  expect(steps: number, bytes = 0): void {
+    if (this.spentSteps + steps > this.#maxSteps) this.spendSteps(steps);
+    if (bytes > this.#bytes + this.#withheld()) this.spendBytes(bytes);
   }
 
   /** Memory already taken by a completed change. Never throws: a transaction stops at its next step. */

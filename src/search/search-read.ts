@@ -51,7 +51,7 @@ export class SearchRead implements IndexRead<SearchPart> {
   reply(index: SearchIndex, context: SearchContext): Reply {
     const search = new Search(index, this.request, context);
     const results = search.results();
-    return searchReply(this.request, results.total, pageOf(this.request, results).map(search.load));
+    return searchReply(this.request, results.total, search.load(pageOf(this.request, results)));
   }
 
   part(index: SearchIndex, context: SearchContext): SearchPart {
@@ -62,7 +62,7 @@ export class SearchRead implements IndexRead<SearchPart> {
     // Which of its nearest are on the page of another order depends on those of the other groups.
     const wanted = nearest !== null && request.sortBy !== null ? hits : pageOf(request, results, 0);
     let bytes = 0;
-    const rows = wanted.map(search.load).map(({ key, sortKey, distance, content }): Row => {
+    const rows = search.load(wanted).map(({ key, sortKey, distance, content }): Row => {
       const row: Row = [key, sortKeyText(sortKey), sortKeyText(distance), content];
       bytes += replyBytes(row);
       return row;

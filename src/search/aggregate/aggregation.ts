@@ -84,6 +84,8 @@ export class Aggregation implements IndexRead<AggregatePart> {
     const plan = this.#plan(index.schema, yields, context.budget);
     const all = matches.documents;
     const wanted = countsFiltered ? all.length : plan.rowsRead;
+    const least = countsFiltered ? all.length : Math.min(all.length, plan.leastRowsRead);
+    context.budget.expect(least * plan.stepsPerRow);
     const some = wanted < all.length ? Int32Array.from(matches.first(all, null, wanted)) : all;
     const source = { matches, documents: matches.inWrittenOrder(some), dialect: query.dialect };
     return { plan, run: new DocumentRun(source, plan.inputs, context), count: all.length, yields };

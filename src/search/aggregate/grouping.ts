@@ -4,7 +4,7 @@ import type { Row, Run } from './row.ts';
 import { ROW_BYTES, sortValues } from './sorting.ts';
 import { type Cell, identity, isList, type Scalar, type Value } from './values.ts';
 
-const REDUCE_STEPS = 200;
+export const REDUCE_STEPS = 200;
 /** A bucket lives long, so the garbage collector moves it. */
 const STEPS_PER_BYTE = 3;
 

@@ -1,8 +1,8 @@
 import { unreachable } from '../../base/assert.ts';
 import type { Budget } from '../../budget/budget.ts';
 import { excerpt, refuse } from '../errors.ts';
-import { compile, type Evaluator } from './expression/evaluator.ts';
-import type { GroupStep } from './grouping.ts';
+import { compile, type Evaluator, leastSteps } from './expression/evaluator.ts';
+import { type GroupStep, REDUCE_STEPS } from './grouping.ts';
 import { type Input, Properties } from './properties.ts';
 import { readReducer } from './reducers/reducers.ts';
 import type { SortKey } from './sorting.ts';
@@ -37,6 +37,8 @@ export class Plan {
   readonly inputs: readonly (Input | null)[];
   /** The properties of the rows that the steps so far return. */
   properties: Properties;
+  /** The least work for each row that is read, up to the first step that may drop or merge rows. */
+  stepsPerRow = 0;
 
   /** `properties` has what the query itself yields, such as scores and distances. */
   constructor(properties: Properties) {
@@ -46,9 +48,12 @@ export class Plan {
 
   /** How many of the first matches the steps ask for at most. */
   get rowsRead(): number {
-    const step = this.steps.find(({ kind }) => kind !== 'apply');
-    const isPage = step?.kind === 'arrange' && step.keys.length === 0;
-    return isPage ? step.offset + step.limit : Number.POSITIVE_INFINITY;
+    return rowsTakenBy(this.steps.find(({ kind }) => kind !== 'apply'));
+  }
+
+  /** How many of the first matches they ask for at least. A FILTER may let all of them pass. */
+  get leastRowsRead(): number {
+    return rowsTakenBy(this.steps.find(({ kind }) => kind !== 'apply' && kind !== 'filter'));
   }
 
   addAll({ list, isCountOnly, bytes }: Steps, budget: Budget): void {
@@ -63,6 +68,10 @@ export class Plan {
 
   #add(step: Exclude<StepSyntax, ArrangeSyntax>): void {
     const { properties, steps } = this;
+    if (steps.every(({ kind }) => kind === 'apply')) {
+      if ('expression' in step) this.stepsPerRow += leastSteps(step.expression);
+      else if (step.kind === 'group') this.stepsPerRow += step.reducers.length * REDUCE_STEPS;
+    }
     switch (step.kind) {
       case 'load':
         for (const [source, name] of step.fields) properties.load(source, name);
@@ -115,4 +124,9 @@ export class Plan {
     }));
     this.steps.push({ kind: 'arrange', keys: named ?? [], offset, limit: limit || SORTED_ROWS });
   }
+}
+
+function rowsTakenBy(step: Step | undefined): number {
+  const isPage = step?.kind === 'arrange' && step.keys.length === 0;
+  return isPage ? step.offset + step.limit : Number.POSITIVE_INFINITY;
 }

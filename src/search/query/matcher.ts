@@ -8,8 +8,10 @@ import { NONE } from '../tables/column.ts';
 import { concatenated, distinct, membership, retain, within, without } from '../tables/id-sets.ts';
 import type { Postings, Range } from '../tables/postings.ts';
 import type { Span } from '../tables/sorted-ids.ts';
+import { Estimates } from './estimates.ts';
 import { fittingTerms } from './patterns.ts';
 import type { Filter, Intersection, Origin, TermPattern, TextFilter } from './syntax.ts';
+import { isOnlyText, isSameText, textsOf, withoutRepeatedWords } from './text-filters.ts';
 import {
   documentsWith,
   type Kept,
@@ -39,9 +41,12 @@ interface Plan {
 
 /** Finds the documents that match a filter. An intersection lists its cheapest part, and narrows that. */
 export class Matcher {
+  readonly estimates: Estimates;
   readonly #index: SearchIndex;
   readonly #budget: Budget;
   readonly #texts: Map<TextFilter, TextTerms> = new Map();
+  /** A word that a query repeats shares the terms of its last occurrence, and is matched once. */
+  readonly #lastWithText: Map<string, TextFilter> = new Map();
   readonly #kept: Kept = { postings: 0 };
   /** Of the filters that {@link narrow} was called with. */
   readonly #plans: Map<Filter, Plan> = new Map();
@@ -49,10 +54,13 @@ export class Matcher {
   constructor(index: SearchIndex, budget: Budget) {
     this.#index = index;
     this.#budget = budget;
+    this.estimates = new Estimates(index, budget, (filter) => this.termsOf(filter));
   }
 
   matches(filter: Filter): Int32Array {
-    return this.#index.keepVisible(this.#plan(filter).list());
+    const plan = this.#plan(filter);
+    this.estimates.checkMatching(filter, Math.min(plan.cost, this.#index.keys.size));
+    return this.#index.keepVisible(plan.list());
   }
 
   /** The matches among these documents, in the same order. It may overwrite them. */
@@ -64,8 +72,15 @@ export class Matcher {
 
   /** The index must have a TEXT field. */
   termsOf(filter: TextFilter): TextTerms {
+    const known = this.#texts.get(filter);
+    if (known !== undefined) return known;
     const text = this.#index.text ?? fail('the index has words');
-    const terms = this.#texts.get(filter) ?? new TextTerms(text, filter, this.#budget, this.#kept);
+    const earlier = this.#lastWithText.get(filter.pattern.text);
+    const terms =
+      earlier !== undefined && isSameText(earlier, filter)
+        ? this.termsOf(earlier)
+        : new TextTerms(text, filter, this.#budget, this.#kept);
+    this.#lastWithText.set(filter.pattern.text, filter);
     this.#texts.set(filter, terms);
     return terms;
   }
@@ -203,7 +218,7 @@ export class Matcher {
   }
 
   #intersection(filter: Intersection): Plan {
-    const all = intersection(filter.parts.map((part) => this.#plan(part)));
+    const all = intersection(withoutRepeatedWords(filter.parts).map((part) => this.#plan(part)));
     if (filter.slop === undefined) return all;
     const { text } = this.#index;
     const firstTwo = filter.parts.slice(0, 2).filter((part) => part.kind === 'text');
@@ -215,11 +230,11 @@ export class Matcher {
             this.#budget,
           )
         : null;
-    const keepNear = (documents: Int32Array): Int32Array =>
-      retain(
-        mayHave === null ? documents : retain(documents, mayHave),
-        (document) => this.hitsIn(document)?.keepsSlop(filter) ?? true,
-      );
+    const keepNear = (documents: Int32Array): Int32Array => {
+      const candidates = mayHave === null ? documents : retain(documents, mayHave);
+      this.estimates.checkPlaces(filter, candidates);
+      return retain(candidates, (document) => this.hitsIn(document)?.keepsSlop(filter) ?? true);
+    };
     return {
       cost: all.cost,
       list: () => keepNear(all.list()),
@@ -231,7 +246,7 @@ export class Matcher {
   #text(filters: readonly TextFilter[]): Plan {
     const { text, keys } = this.#index;
     const parts = text === null ? [] : filters.map((filter) => this.termsOf(filter));
-    const used = parts.filter(({ count }) => count > 0);
+    const used = [...new Set(parts)].filter(({ count }) => count > 0);
     const cost = used.reduce((sum, { count }) => sum + count, 0);
     const list = (): Int32Array => {
       this.#budget.spendBytes(Math.min(cost, keys.size) * Int32Array.BYTES_PER_ELEMENT);
@@ -321,14 +336,4 @@ function intersection(parts: readonly Plan[]): Plan {
     list: () => narrowByRest(first.list()),
     narrow: (documents) => narrowByRest(first.narrow(documents)),
   };
-}
-
-function isOnlyText(filter: Filter): boolean {
-  if (filter.kind !== 'or') return filter.kind === 'text';
-  return filter.parts.length > 0 && filter.parts.every(isOnlyText);
-}
-
-function textsOf(filter: Filter): TextFilter[] {
-  if (filter.kind === 'or') return filter.parts.flatMap(textsOf);
-  return filter.kind === 'text' ? [filter] : [];
 }

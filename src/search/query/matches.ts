@@ -31,6 +31,7 @@ export class Matches {
     this.matcher = new Matcher(index, budget);
     this.#options = options;
     this.#budget = budget;
+    if (keyspace.level >= FOURTH_LEVEL) this.matcher.estimates.checkPatterns(this.query.filter);
   }
 
   /** With KNN, the nearest of this group. Among equals the lower key wins, except in FT.HYBRID. */

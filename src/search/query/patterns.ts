@@ -12,7 +12,7 @@ import { Wildcards } from './wildcards.ts';
 /** The steps for comparing one character of a term with one of a pattern. */
 const COMPARISON_STEPS = 6;
 /** A longer fuzzy word or pattern with wildcards is refused. */
-const MAX_PATTERN_BYTES = 1024;
+export const MAX_PATTERN_BYTES = 1024;
 
 /** In the order of their texts. */
 export function fittingTerms(

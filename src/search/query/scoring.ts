@@ -11,7 +11,7 @@ import { combined, SparseSums } from './sparse-sums.ts';
 import type { Statistics } from './statistics.ts';
 import type { Filter, TextFilter } from './syntax.ts';
 import { termLists } from './term-lists.ts';
-import { prefersRecords, wordsOf } from './text-terms.ts';
+import { POSTING_STEPS, prefersRecords, wordsOf } from './text-terms.ts';
 
 /** The steps for scoring a document by one term, and for passing over one that lacks it. */
 const SCORE_STEPS = 30;
@@ -104,6 +104,9 @@ export class Scoring {
     const { scorer, tanhFactor } = this.#options;
     const { divisor, takesBest } = this.#scorer;
     if (this.#root === null) return new Float64Array(documents.length);
+    this.#budget.expect(this.#leastSteps(this.#root, documents.length));
+    if (divisor !== undefined && 'parts' in this.#root)
+      this.#matcher.estimates.checkPlaces(this.#root.filter, documents);
     const scores = this.#scores(this.#root, documents);
     const isPlain = index.schema.scoreField === null && index.schema.score === 1;
     if (takesBest === true || (isPlain && scorer === 'BM25STD')) return scores;
@@ -115,6 +118,17 @@ export class Scoring {
       else scores[i] = score / this.#divisor(document) / this.#spread(this.#root, document);
     }
     return scores;
+  }
+
+  /** A low estimate of the work on so many matches. It counts the words that are scored for all of them. */
+  #leastSteps(node: ScoreNode | null, count: number): number {
+    if (node?.kind === 'optional') return this.#leastSteps(node.part, count);
+    if (node?.kind === 'or' || (node?.kind === 'and' && node === this.#root))
+      return node.parts.reduce((sum, part) => sum + this.#leastSteps(part, count), 0);
+    if (node?.filter.kind !== 'text' || this.#index.text === null) return 0;
+    return (
+      Math.min(this.#matcher.termsOf(node.filter).count, count) * (POSTING_STEPS + SCORE_STEPS)
+    );
   }
 
   #divisor(document: number): number {

@@ -50,10 +50,19 @@ export class Search {
     return { total: documents.length, nearest: nearest?.count ?? null, hits: this.#hits(chosen) };
   }
 
-  readonly load = (hit: OwnHit): LoadedHit => ({
-    ...hit,
-    content: this.#content.of(hit.document, hit.key, hit.distances),
-  });
+  /** Reads what the reply shows of these hits. */
+  load(hits: readonly OwnHit[]): LoadedHit[] {
+    const { matcher, query } = this.#matches;
+    if (this.#request.highlight !== null && this.#request.hasContent)
+      matcher.estimates.checkPlaces(
+        query.filter,
+        Int32Array.from(hits, (hit) => hit.document),
+      );
+    return hits.map(({ document, key, version, score, sortKey, distance, distances }) => {
+      const content = this.#content.of(document, key, distances);
+      return { key, version, score, sortKey, distance, content };
+    });
+  }
 
   /** Whether the keys alone, ascending, decide the page. */
   get #isListing(): boolean {

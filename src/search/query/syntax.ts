@@ -77,3 +77,10 @@ export function exactly(text: string): TermPattern {
 export function isExact({ anyStart, anyEnd, hasWildcards, edits }: TermPattern): boolean {
   return !anyStart && !anyEnd && hasWildcards !== true && edits === undefined;
 }
+
+/** Calls `visit` for the filter and for all its parts, however deep. */
+export function forEachPart(filter: Filter, visit: (part: Filter) => void): void {
+  visit(filter);
+  if ('part' in filter) forEachPart(filter.part, visit);
+  else if ('parts' in filter) for (const part of filter.parts) forEachPart(part, visit);
+}

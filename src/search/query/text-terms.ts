@@ -10,8 +10,8 @@ import { fittingTerms } from './patterns.ts';
 import { isExact, type TextFilter } from './syntax.ts';
 
 /** Steps for a posting, for a word of a document's record, and for finding that record. */
-const POSTING_STEPS = 10;
-const WORD_STEPS = 10;
+export const POSTING_STEPS = 10;
+export const WORD_STEPS = 10;
 const RECORD_STEPS = 300;
 
 /** A search reads most lists twice, to match and to score. It keeps those that are worth a copy. */
@@ -33,8 +33,12 @@ export function prefersRecords(
   all: number,
   postings: number,
 ): boolean {
-  const perRecord = RECORD_STEPS + (WORD_STEPS * index.totalNumbers) / Math.max(all, 1);
-  return documents * perRecord < postings * POSTING_STEPS;
+  return documents * meanRecordSteps(index, all) < postings * POSTING_STEPS;
+}
+
+/** The steps for reading the record of an average document, of `all`. */
+export function meanRecordSteps(index: TextIndex, all: number): number {
+  return RECORD_STEPS + (WORD_STEPS * index.totalNumbers) / Math.max(all, 1);
 }
 
 /** A quick test that a document with a phrase of these first two words passes. Null: there is none. */

@@ -4,7 +4,7 @@ import { isWithin } from './proximity.ts';
 import type { Filter, Intersection, TextFilter } from './syntax.ts';
 import type { TextTerms } from './text-terms.ts';
 
-const PART_STEPS = 300;
+export const PART_STEPS = 300;
 const STEPS_PER_PLACE = 60;
 const NO_PLACES: readonly number[] = [];
 

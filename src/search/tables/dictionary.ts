@@ -10,7 +10,7 @@ import {
 } from '../../keyspace/tables/cells.ts';
 import { Column, IdPool, type Meter, NONE } from './column.ts';
 import { distinct, isDense, membership } from './id-sets.ts';
-import { SortedIds } from './sorted-ids.ts';
+import { SortedIds, type Span } from './sorted-ids.ts';
 
 /** A cell has its owner, the length of the text (u16), and the text. Longer texts stay in the heap. */
 const TEXT_AT: number = OWNER_BYTES + 2;
@@ -99,11 +99,14 @@ export class Dictionary implements CellOwners {
 
   /** In order. */
   withPrefix(prefix: string): Int32Array {
-    // No byte is as high as this char.
-    const span = { start: this.#seek(prefix), end: this.#seek(`${prefix}\u0100`) };
+    const span = this.#span(prefix);
     const ids = new Int32Array(this.#order.count(span));
     this.#order.copy(span, ids);
     return ids;
+  }
+
+  countWithPrefix(prefix: string): number {
+    return this.#order.count(this.#span(prefix));
   }
 
   /**
@@ -154,6 +157,11 @@ export class Dictionary implements CellOwners {
 
   #slab(id: number): Slab {
     return this.#cells.slab(this.#slabs.get(id));
+  }
+
+  #span(prefix: string): Span {
+    // No byte is as high as this char.
+    return { start: this.#seek(prefix), end: this.#seek(`${prefix}\u0100`) };
   }
 
   #seek(text: string): number {

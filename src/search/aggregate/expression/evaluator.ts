@@ -33,6 +33,25 @@ export function compile(expression: Expression, scope: Scope): Evaluator {
   };
 }
 
+/** The steps that every evaluation takes. They leave out the operands that may be skipped. */
+export function leastSteps(expression: Expression): number {
+  if (expression.kind === 'not') return NODE_STEPS + leastSteps(expression.operand);
+  if (expression.kind === 'binary') {
+    const { operator, left, right } = expression;
+    const own = NODE_STEPS + (operator === '^' ? POWER_STEPS : 0);
+    return (
+      own + leastSteps(left) + (operator === '&&' || operator === '||' ? 0 : leastSteps(right))
+    );
+  }
+  if (expression.kind !== 'call' || expression.name === 'exists') return NODE_STEPS;
+  const { name, operands } = expression;
+  if (name === 'case') return NODE_STEPS + leastSteps(operands[0] as Expression);
+  return operands.reduce(
+    (sum, operand) => sum + leastSteps(operand),
+    NODE_STEPS + functionNamed(name).steps,
+  );
+}
+
 function compileNode(expression: Expression, scope: Scope): Evaluator {
   switch (expression.kind) {
     case 'literal':
