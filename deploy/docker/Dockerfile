@@ -1,4 +1,4 @@
-# In the root of the repository: docker build -f deploy/docker/Dockerfile -t balsa:0.3.0 .
+# In the root of the repository: docker build -f deploy/docker/Dockerfile -t balsa:0.4.0 .
 FROM node:24-slim AS build
 WORKDIR /source
 COPY . .

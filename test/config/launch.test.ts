@@ -387,7 +387,7 @@ t.test('the form of a fatal error is that of Redis', (t) => {
     kind: 'fatal',
     lines: [
       '',
-      '*** FATAL CONFIG FILE ERROR (balsa 0.3.0) ***',
+      '*** FATAL CONFIG FILE ERROR (balsa 0.4.0) ***',
       'Reading the command line',
       `>>> 'foo "bar"'`,
       'Bad directive or wrong number of arguments',
@@ -410,7 +410,7 @@ t.test('a fatal error never shows a password', (t) => {
 
 t.test('--version and -v tell the version', (t) => {
   for (const word of ['--version', '-v']) {
-    const text = 'balsa-server v=0.3.0 redis=7.4.2';
+    const text = 'balsa-server v=0.4.0 redis=7.4.2';
     t.same(launch([word], reader({})), { kind: 'version', text });
   }
   t.end();
@@ -420,7 +420,7 @@ t.test('--help and -h list the parameters, but not the hidden ones', (t) => {
   for (const word of ['--help', '-h']) {
     const help = launch([word], reader({}));
     if (help.kind !== 'help') return t.fail(help.kind);
-    t.match(help.text, /^balsa 0\.3\.0/);
+    t.match(help.text, /^balsa 0\.4\.0/);
     t.match(help.text, /--raft\.election-hold 3000 ms/);
     t.notMatch(help.text, /snapshot-fail/);
     t.ok(help.text.split('\n').every((line) => line.length <= 100));
