@@ -179,7 +179,11 @@ async function upgrade(release: Release, { folder, from, oldImage }: Setting): P
   await output('git', ['-C', ROOT, 'archive', '-o', archive, `${from}:deploy/helm`]);
   await release.install(`groups=2,${imageValues(oldImage)}`, archive);
   await release.startWriting('shop-balsa');
-  await release.refuses('backup.keep=3', /standaloneService.enabled=false/);
+  // The new chart with the old image needs a standalone port, which 0.2 lacks.
+  const manifest = await output('git', ['-C', ROOT, 'show', `${from}:package.json`]);
+  if (JSON.parse(manifest).version.startsWith('0.2.'))
+    await release.refuses('backup.keep=3', /standaloneService.enabled=false/);
+  else await release.change('backup.keep=3');
   await release.change(imageValues(release.image));
   await expectGroups(release, [3, 3]);
   await release.refuses(
