@@ -50,6 +50,8 @@ class Parser {
   #depth = 0;
   /** The number of conditions so far that name a field. */
   #fieldConditions = 0;
+  /** The last part of a union of plain text has read this operand, which belongs to the whole union. */
+  #unionFilter: Parsed | undefined;
 
   constructor(source: QuerySource) {
     this.#source = source;
@@ -78,20 +80,31 @@ class Parser {
     if (++this.#depth > MAX_DEPTH)
       refuse(`Syntax error: the query is nested more than ${MAX_DEPTH} deep`);
     const lexer = this.#lexer;
-    const { and, or } = this.#precedence;
+    const { tokens, and, or } = this.#precedence;
     const fieldsBefore = this.#fieldConditions;
     const isText = (): boolean => this.#fieldConditions === fieldsBefore;
     let left = this.#operand();
     let ownUnion: UnionKind | undefined;
-    while (this.#continues(operator, isText() ? union : undefined)) {
+    const beginsUnion = (): boolean => union === 'mixed' && isText() && lexer.next.kind === '|';
+    while ((tokens[lexer.next.kind] ?? 0) > operator || beginsUnion()) {
       if (lexer.next.kind === '=>') {
         if (!this.#seesAttributes) break;
         this.#attributes(left);
       } else if (lexer.skip('|')) {
         left = joined('or', left, this.#expression(or, ownUnion), this.#isDialect1);
-        if (!this.#isDialect1) ownUnion = isText() ? 'text' : 'mixed';
+        const filter = this.#unionFilter;
+        this.#unionFilter = undefined;
+        left = joined('and', left, filter ?? null, this.#isDialect1);
+        if (this.#isDialect1 || filter !== undefined) ownUnion = undefined;
+        else ownUnion = isText() ? 'text' : 'mixed';
       } else {
-        left = this.#intersection(left, and);
+        const extendsUnion = union === 'text' && isText();
+        const right = this.#row(and);
+        if (extendsUnion && !isText()) {
+          this.#unionFilter = right;
+          break;
+        }
+        left = joined('and', left, right, this.#isDialect1);
         ownUnion = undefined;
       }
     }
@@ -99,22 +112,11 @@ class Parser {
     return left;
   }
 
-  /** Whether an operand goes on over the next token. `union` is the one that it extends by plain text. */
-  #continues(operator: number, union: UnionKind | undefined): boolean {
-    const { kind } = this.#lexer.next;
-    if (union === 'text' && this.#seesField) return false;
-    return (union === 'mixed' && kind === '|') || (this.#precedence.tokens[kind] ?? 0) > operator;
-  }
-
-  get #seesField(): boolean {
-    return this.#lexer.next.kind === 'field' || this.#seesMissing;
-  }
-
   /** Numbers and patterns bind to what precedes them. A loop takes them, however many they are. */
-  #intersection(left: Parsed, and: number): Parsed {
+  #row(and: number): Parsed {
     const { tokens } = this.#precedence;
     const tight = this.#isDialect1 ? and : (tokens.pattern as number);
-    const operands = [left];
+    const operands: Parsed[] = [];
     do {
       const operand = this.#expression(tight);
       if (!this.#isDialect1) while (this.#seesAttributes) this.#attributes(operand);
@@ -141,7 +143,7 @@ class Parser {
   #operand(): Parsed {
     const lexer = this.#lexer;
     this.#source.countCondition();
-    if (this.#seesField) this.#fieldConditions++;
+    if (lexer.next.kind === 'field' || this.#seesMissing) this.#fieldConditions++;
     if (this.#seesMissing) return this.#missing();
     if (this.#source.seesValue) return this.#words();
     const token = lexer.take();

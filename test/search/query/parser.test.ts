@@ -44,6 +44,10 @@ t.test('from dialect 2 on, a field after three alternative words filters them al
     ['socks|road @n:[1 2]', 'bc'],
     ['socks|road|leather @n:[1 2]', 'ac'],
     ['socks|road|leather boots @g:{red}', 'ac'],
+    // Redis refuses these three, which must not let excluded documents through.
+    ['socks|road|leather (@n:[1 2])', 'ac'],
+    ['socks|road|leather -@n:[3 4]', 'ac'],
+    ['socks|road|leather (boots @n:[1 2])', 'a'],
     ['(socks|road)|leather @n:[1 2]', 'abc'],
     ['@n:[4 4]|socks|road|large @n:[2 2]', 'abcd'],
     ['@n:[4 4]|none|socks|road|large @n:[2 2]', 'ad'],
