@@ -75,9 +75,16 @@ class Distances {
     for (let i = 0; i <= Math.min(edits, length); i++) this.#cells[edits + i] = i;
   }
 
-  /** Whether the characters that {@link follow} has taken are near the whole word. */
+  /**
+   * Whether the characters that {@link follow} has taken are near the whole word. As in Redis, it is enough
+   * if they are without the last one, so `tabel` is one edit from `table`.
+   */
   get isMatch(): boolean {
-    return this.#isNear(this.#codes.length);
+    const { length } = this.#codes;
+    return (
+      this.#isNear(this.#depth, length) ||
+      (this.#depth > 0 && this.#isNear(this.#depth - 1, length))
+    );
   }
 
   /** Takes the characters of a term while they are near a beginning of the word, and returns their bytes. */
@@ -110,18 +117,22 @@ class Distances {
     let best = -1;
     for (let i = Math.max(0, this.#depth - this.#edits); i <= last; i++) {
       const code = codes[i] as number;
-      if (code > refused && this.#isNear(i) && (best === -1 || code < (codes[best] as number)))
+      if (
+        code > refused &&
+        this.#isNear(this.#depth, i) &&
+        (best === -1 || code < (codes[best] as number))
+      )
         best = i;
     }
     return best === -1 ? BEYOND : (this.#characters[best] as string);
   }
 
-  /** Whether the last row is near the first `length` characters of the word. */
-  #isNear(length: number): boolean {
+  /** Whether a row is near the first `length` characters of the word. */
+  #isNear(depth: number, length: number): boolean {
     const edits = this.#edits;
-    const longer = length - this.#depth;
+    const longer = length - depth;
     if (Math.abs(longer) > edits) return false;
-    return (this.#cells[this.#depth * this.#width + edits + longer] as number) <= edits;
+    return (this.#cells[depth * this.#width + edits + longer] as number) <= edits;
   }
 
   /** Returns whether any cell of the row is near. */

@@ -49,6 +49,7 @@ class QueryMaker {
       () => `*${this.piece()}*`,
       () => `%${this.value(word)}%`,
       () => `%%${word}%%`,
+      () => `%${word.replace(pick(random, [/(\w)(\w)$/, /(\w)(\w)/]), '$2$1')}%`,
       () => `"${word}"`,
       () => `"${word} ${randomWord(random)}"`,
       () => `"${word} ${randomWord(random)}"`,

@@ -17,6 +17,13 @@ function distance(a: string, b: string): number {
     : 1 + Math.min(distance(x, b), distance(a, y), distance(x, y));
 }
 
+/** Redis also takes one more character, if the term then is still near a beginning of the word. */
+function isNear(term: string, word: string, edits: number): boolean {
+  if (distance(term, word) <= edits) return true;
+  if (distance(term.slice(0, -1), word) > edits) return false;
+  return [...word].some((_, length) => distance(term, word.slice(0, length)) <= edits);
+}
+
 t.test('fuzzy words and wildcards find what a comparison with every term finds', async (t) => {
   const random = new Prng(1, SEED);
   const word = (letters) =>
@@ -31,7 +38,7 @@ t.test('fuzzy words and wildcards find what a comparison with every term finds',
   let found = 0;
   for (let i = 0; i < 100; i++) {
     const [text, edits, glob] = [word([...'abé€']), 1 + (i % 3), word([...'abé*?'])];
-    const similar = terms.filter((term) => distance(term, text) <= edits).map(utf8);
+    const similar = terms.filter((term) => isNear(term, text, edits)).map(utf8);
     deepStrictEqual([text, find(text, { edits })], [text, similar]);
     const pattern = new RegExp(`^${glob.replaceAll('?', '.').replaceAll('*', '.*')}$`);
     const fitting = terms.filter((term) => pattern.test(term)).map(utf8);
@@ -59,7 +66,7 @@ t.test('terms that are not UTF-8 hide no others from a fuzzy word', async (t) =>
   const compact = (letters) => letters.map((one) => valid.indexOf(one) + 1).join('');
   for (let i = 0; i < 12; i++) {
     const [wanted, edits] = [word(valid), 1 + (i % 3)];
-    const near = words.filter((one) => distance(compact(one), compact(wanted)) <= edits);
+    const near = words.filter((one) => isNear(compact(one), compact(wanted), edits));
     t.same(find(wanted.join(''), { edits }), [...new Set(near.map((one) => one.join('')))].sort());
   }
 });
@@ -70,4 +77,9 @@ t.test('a backslash makes a wildcard an ordinary character', async (t) => {
     find(text, { hasWildcards: true }),
   );
   t.same(found, [['a*'], ['a?'], ['a\\'], ['a\\'], ['ab']]);
+});
+
+t.test('as in Redis, only a swap of the last two letters is one edit', async (t) => {
+  const find = finder(['table']);
+  t.same([find('tabel', { edits: 1 }), find('talbe', { edits: 1 })], [['table'], []]);
 });
