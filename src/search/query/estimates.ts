@@ -74,7 +74,7 @@ export class Estimates {
   checkPlaces(root: Filter, documents: Int32Array): void {
     const { text } = this.#index;
     if (text === null) return;
-    const words = documents.reduce((sum, document) => sum + text.recordWords(document), 0);
+    const words = text.recordWords(documents);
     const stepsOf = (filter: Filter, isMatch: boolean): number => {
       let steps = documents.length * PART_STEPS;
       if (filter.kind === 'text' && this.#termsOf(filter).count > 0) steps += words * WORD_STEPS;

@@ -16,7 +16,7 @@ import {
   documentsWith,
   type Kept,
   keepWith,
-  pairTest,
+  pairFilter,
   prefersRecords,
   TextTerms,
   wordsOf,
@@ -222,16 +222,17 @@ export class Matcher {
     if (filter.slop === undefined) return all;
     const { text } = this.#index;
     const firstTwo = filter.parts.slice(0, 2).filter((part) => part.kind === 'text');
-    const mayHave =
+    const keepPairs =
       text !== null && filter.slop === 0 && filter.isInOrder === true
-        ? pairTest(
+        ? pairFilter(
             text,
             firstTwo.map((part) => this.termsOf(part)),
             this.#budget,
           )
         : null;
     const keepNear = (documents: Int32Array): Int32Array => {
-      const candidates = mayHave === null ? documents : retain(documents, mayHave);
+      const candidates = keepPairs?.(documents) ?? documents;
+      if (keepPairs !== null && filter.parts.length === 2) return candidates;
       this.estimates.checkPlaces(filter, candidates);
       return retain(candidates, (document) => this.hitsIn(document)?.keepsSlop(filter) ?? true);
     };

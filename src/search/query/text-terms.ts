@@ -41,20 +41,19 @@ export function meanRecordSteps(index: TextIndex, all: number): number {
   return RECORD_STEPS + (WORD_STEPS * index.totalNumbers) / Math.max(all, 1);
 }
 
-/** A quick test that a document with a phrase of these first two words passes. Null: there is none. */
-export function pairTest(
+/** Keeps the documents in which these two words stand in a row. Null: they are not two plain words. */
+export function pairFilter(
   index: TextIndex,
   words: readonly TextTerms[],
   budget: Budget,
-): ((document: number) => boolean) | null {
+): ((documents: Int32Array) => Int32Array) | null {
   const [first, second] = words.map(({ ids, hasStems }) =>
     ids.length === 1 && !hasStems ? ids[0] : undefined,
   );
   if (first === undefined || second === undefined || first === second) return null;
-  const mayHave = index.pairTest(first, second);
-  return (document) => {
-    budget.spendSteps(RECORD_STEPS + index.recordWords(document) * WORD_STEPS);
-    return mayHave(document);
+  return (documents) => {
+    budget.spendSteps(documents.length * RECORD_STEPS + index.recordWords(documents) * WORD_STEPS);
+    return index.keepWithPair(documents, first, second);
   };
 }
 

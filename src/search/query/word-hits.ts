@@ -37,10 +37,11 @@ export class WordHits {
       case 'text':
         return this.#conditions.termsOf(filter).firstIn(this.words)?.places ?? null;
       case 'or': {
-        const lists = filter.parts.flatMap((part) => {
+        const lists: (readonly number[])[] = [];
+        for (const part of filter.parts) {
           const places = this.places(part, false);
-          return places === null ? [] : [places];
-        });
+          if (places !== null) lists.push(places);
+        }
         return lists.length === 0 ? null : this.#merged(lists);
       }
       case 'and': {
@@ -89,11 +90,16 @@ export class WordHits {
 
   #merged(lists: readonly (readonly number[])[]): readonly number[] {
     if (lists.length < 2) return lists[0] ?? NO_PLACES;
-    const all = new Set<number>();
-    for (const list of lists) {
-      this.#budget.sort(list.length);
-      for (const place of list) all.add(place);
+    const middle = lists.length >> 1;
+    const a = this.#merged(lists.slice(0, middle));
+    const b = this.#merged(lists.slice(middle));
+    this.#budget.look(a.length + b.length);
+    const all: number[] = [];
+    for (let i = 0, j = 0; i < a.length || j < b.length; ) {
+      const takesFirst = j === b.length || (i < a.length && (a[i] as number) < (b[j] as number));
+      const place = (takesFirst ? a[i++] : b[j++]) as number;
+      if (all.length === 0 || place !== all[all.length - 1]) all.push(place);
     }
-    return [...all].sort((a, b) => a - b);
+    return all;
   }
 }

@@ -50,12 +50,14 @@ export class DocumentWords {
   get stems(): Int32Array {
     if (this.#stems !== null) return this.#stems;
     const { fields, vocabulary } = this.#index;
-    this.#stems = stemScratch.take(this.count);
-    for (let i = 0; i < this.count; i++) {
-      const { stemWeight } = fields[this.fields[i] as number] as TextField;
-      this.#stems[i] =
-        stemWeight === 0 ? NONE : vocabulary.stem(this.words[i] as number, this.#language);
+    const stems = stemScratch.take(this.count);
+    for (let start = 0, end = 0; start < this.count; start = end) {
+      const field = this.fields[start] as number;
+      while (end < this.count && this.fields[end] === field) end++;
+      if ((fields[field] as TextField).stemWeight === 0) stems.fill(NONE, start, end);
+      else vocabulary.putStems(this.words, start, end, this.#language, stems);
     }
-    return this.#stems;
+    this.#stems = stems;
+    return stems;
   }
 }

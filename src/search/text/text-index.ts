@@ -22,6 +22,8 @@ const MAX_NOTED_NUMBERS = 10_000;
 /** Bytes for each distinct term of a document and each number of its record, as on any node. */
 const TERM_WEIGHT = 40;
 const NUMBER_WEIGHT = 3;
+/** So many records are brought into the processor's cache together. */
+const PREFETCHED = 64;
 
 /** What a document has in one field. */
 export interface FieldTexts {
@@ -110,33 +112,41 @@ export class TextIndex {
     return { numbers, count: readVarints(this.#records, document, numbers) };
   }
 
-  /** The number of words in the document's record, with two more for each value. */
-  recordWords(document: number): number {
-    return this.#counts.get(document);
+  /** The number of words in the records of these documents, with two more for each value. */
+  recordWords(documents: Int32Array): number {
+    let sum = 0;
+    for (let i = 0; i < documents.length; i++) sum += this.#counts.get(documents[i] as number);
+    return sum;
   }
 
-  /**
-   * Returns a test that a document passes if one word directly follows the other in it. It decodes only
-   * records that have the bytes of the pair.
-   */
-  pairTest(first: number, second: number): (document: number) => boolean {
+  /** Keeps the documents in which one word directly follows the other, in place. */
+  keepWithPair(documents: Int32Array, first: number, second: number): Int32Array {
     const pair = Buffer.alloc(varintBytes(first) + varintBytes(second));
     const middle = putVarint(pair, 0, first);
     putVarint(pair, middle, second);
-    const head = pair[0];
-    return (document) => {
-      const bytes = this.#records.bytes(document);
-      const start = this.#records.start(document);
-      for (let at = start, end = start + this.#records.length(document); at < end; at++) {
-        if (bytes[at] !== head) continue;
-        let same = 1;
-        while (same < pair.length && at + same < end && bytes[at + same] === pair[same]) same++;
-        // The second word may begin the next field.
-        if (same === pair.length || (same === middle && bytes[at + same] === VALUE_MARK))
-          return hasPair(this.record(document), first, second);
-      }
-      return false;
-    };
+    let kept = 0;
+    for (let i = 0; i < documents.length; i++) {
+      if (i % PREFETCHED === 0) this.#records.prefetch(documents.subarray(i, i + PREFETCHED));
+      const document = documents[i] as number;
+      if (this.#hasBytes(document, pair, middle) && hasPair(this.record(document), first, second))
+        documents[kept++] = document;
+    }
+    return documents.subarray(0, kept);
+  }
+
+  /** Whether a record has the bytes of a pair, whose second word begins at `middle`. It decodes nothing. */
+  #hasBytes(document: number, pair: Buffer, middle: number): boolean {
+    const bytes = this.#records.bytes(document);
+    const start = this.#records.start(document);
+    const head = pair[0] as number;
+    for (let at = start, end = start + this.#records.length(document); at < end; at++) {
+      if (bytes[at] !== head) continue;
+      let same = 1;
+      while (same < pair.length && at + same < end && bytes[at + same] === pair[same]) same++;
+      // The second word may begin the next field.
+      if (same === pair.length || (same === middle && bytes[at + same] === VALUE_MARK)) return true;
+    }
+    return false;
   }
 
   /**
@@ -262,11 +272,13 @@ function countOf(weight: number): number {
   return Math.min(Math.max(1, Math.floor(Math.fround(weight))), MAX_WEIGHT);
 }
 
+/** As in Redis, a pair may span two fields, but not two values of one. */
 function hasPair({ numbers, count }: WordRecord, first: number, second: number): boolean {
-  for (let i = 1, last = NONE; i < count; i++) {
+  for (let i = 1, last = NONE, field = -1; i < count; i++) {
     if (numbers[i] === second && last === first) return true;
-    if (numbers[i] === VALUE_MARK) i++;
-    else last = numbers[i] as number;
+    if (numbers[i] !== VALUE_MARK) last = numbers[i] as number;
+    else if (numbers[++i] === field) last = NONE;
+    else field = numbers[i] as number;
   }
   return false;
 }

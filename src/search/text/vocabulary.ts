@@ -77,6 +77,20 @@ export class Vocabulary {
     return this.#internStem(this.dictionary.text(word), language);
   }
 
+  /** Like {@link stem} for a range of words. In the shorter loop, reads of memory overlap. */
+  putStems(
+    words: Int32Array,
+    start: number,
+    end: number,
+    language: Language,
+    into: Int32Array,
+  ): void {
+    const records = this.#records;
+    if (language === this.#language)
+      for (let i = start; i < end; i++) into[i] = records.get(words[i] as number, STEM);
+    else for (let i = start; i < end; i++) into[i] = this.stem(words[i] as number, language);
+  }
+
   hold(id: number): void {
     this.#records.add(id, HOLDERS, 1);
   }
