@@ -72,9 +72,11 @@ const QUERIES: Record<string, (rank: (low: number, high: number) => string) => s
   'two words': (rank) => `${rank(5, 100)} ${rank(100, 2000)}`,
   'any of three words': (rank) => [1, 2, 3].map(() => rank(50, 5000)).join('|'),
   'a phrase': (rank) => `"${rank(5, 50)} ${rank(5, 200)}"`,
+  'two words with a slop': (rank) => `(${rank(5, 100)} ${rank(100, 2000)})=>{$slop: 3}`,
   'a prefix': (rank) => `${rank(5000, 90_000).slice(0, 5)}*`,
   'a fuzzy word': (rank) => `%${rank(5000, 90_000)}%`,
   'a word, a tag and a range': (rank) => `${rank(20, 500)} @kind:{k3} @price:[0 5000]`,
+  'any of three, by TFIDF': (rank) => [1, 2, 3].map(() => rank(50, 5000)).join('|'),
 };
 
 /** Returns the times of its queries, ascending. */
@@ -84,6 +86,7 @@ async function series(client: RespClient, title: string, round: number): Promise
   const times: number[] = [];
   for (const end = performance.now() + SERIES_MS; times.length < MAX_QUERIES; ) {
     const words = ['FT.SEARCH', 'i', QUERIES[title](rank), 'TIMEOUT', '0', 'DIALECT', '2'];
+    if (title.endsWith('TFIDF')) words.push('SCORER', 'TFIDF');
     const start = performance.now();
     const reply = await client.call(...words);
     equal(isError(reply) && reply.text, false);

@@ -105,8 +105,7 @@ export class Scoring {
     const { divisor, takesBest } = this.#scorer;
     if (this.#root === null) return new Float64Array(documents.length);
     this.#budget.expect(this.#leastSteps(this.#root, documents.length));
-    if (divisor !== undefined && 'parts' in this.#root)
-      this.#matcher.estimates.checkPlaces(this.#root.filter, documents);
+    const hasSpread = divisor === undefined ? null : this.#withSpread(this.#root, documents);
     const scores = this.#scores(this.#root, documents);
     const isPlain = index.schema.scoreField === null && index.schema.score === 1;
     if (takesBest === true || (isPlain && scorer === 'BM25STD')) return scores;
@@ -115,7 +114,10 @@ export class Scoring {
       const score = (scores[i] as number) * index.ownScore(document);
       if (scorer === 'BM25STD.TANH') scores[i] = hyperbolicTangent(score / tanhFactor);
       else if (divisor === undefined || score === 0) scores[i] = score;
-      else scores[i] = score / this.#divisor(document) / this.#spread(this.#root, document);
+      else {
+        const spread = hasSpread?.[i] === 1 ? this.#spread(this.#root, document) : 1;
+        scores[i] = score / this.#divisor(document) / spread;
+      }
     }
     return scores;
   }
@@ -138,6 +140,28 @@ export class Scoring {
     return column.get(document) || Number.POSITIVE_INFINITY;
   }
 
+  /** Marks the documents whose words must be read. Most matches of a union have only one of its parts. */
+  #withSpread(root: ScoreNode, documents: Int32Array): Uint8Array {
+    let marks = new Uint8Array(documents.length).fill(1);
+    if (root.kind === 'or') {
+      const places = this.#placesOf(documents);
+      const counts = new Uint8ClampedArray(documents.length);
+      this.#budget.spendSteps(root.parts.length * documents.length * PLACE_STEPS);
+      for (const { filter } of root.parts)
+        for (const document of this.#matcher.narrow(filter, documents.slice())) {
+          const place = (places[document] as number) - 1;
+          counts[place] = (counts[place] as number) + 1;
+        }
+      marks = marks.map((_, place) => Number((counts[place] as number) > 1));
+    }
+    if ('parts' in root)
+      this.#matcher.estimates.checkPlaces(
+        root.filter,
+        documents.filter((_, place) => marks[place] === 1),
+      );
+    return marks;
+  }
+
   /** How far apart the parts of the whole query stand. */
   #spread(root: ScoreNode, document: number): number {
     if (root.kind === 'optional') return root.part === null ? 1 : this.#spread(root.part, document);
@@ -149,10 +173,11 @@ export class Scoring {
       ? root.parts
       : root.parts.toSorted((a, b) => estimate(a, all) - estimate(b, all));
     const hits = this.#matcher.hitsIn(document);
-    const positions = parts.flatMap((part) => {
+    const positions: number[][] = [];
+    for (const part of parts) {
       const places = hits === null ? [] : hits.places(part.filter, root.kind === 'and');
-      return places === null ? [] : [hits?.positions(places) ?? []];
-    });
+      if (places !== null) positions.push(hits?.positions(places) ?? []);
+    }
     if (positions.length < 2) return 1;
     return spread(positions.filter(({ length }) => length > 0)) || positions.length - 1;
   }

@@ -50,12 +50,7 @@ const COSTLY = {
       '2',
       'INORDER',
     ),
-  TFIDF: (n) =>
-    search(
-      joined(n, (i) => `x${i}`),
-      'SCORER',
-      'TFIDF',
-    ),
+  TFIDF: (n) => search(`red|boot|${joined(1 + n / 8, (i) => `x${i}`)}`, 'SCORER', 'TFIDF'),
   HIGHLIGHT: (n) => search(`(filler)=>{$weight: 9}|${joined(n, (i) => `w${i}`)}`, 'HIGHLIGHT'),
   APPLY: (n) => aggregate('APPLY', sum(n), 'AS', 'x', 'SORTBY', '1', '@x'),
 };
