@@ -84,9 +84,15 @@ export function scoreTree(root: Filter, { terms }: Statistics): ScoreNode | null
   return nodeOf(root);
 }
 
-/** About how many documents a part has. Redis measures the spread of words from the rarest part on. */
+/** Redis measures the spread of words in this order: intersections first, and then from the rarest part on. */
 export function estimate(node: ScoreNode, documents: number): number {
+  return node.kind === 'and' ? 0 : mostMatches(node, documents);
+}
+
+function mostMatches(node: ScoreNode, documents: number): number {
   if (node.kind === 'term') return node.counts.reduce((sum, [, count]) => sum + count, 0);
-  if (node.kind !== 'or') return node.kind === 'and' ? 0 : documents;
-  return node.parts.reduce((sum, part) => sum + estimate(part, documents), 0);
+  if (node.kind !== 'or' && node.kind !== 'and') return documents;
+  const counts = node.parts.map((part) => mostMatches(part, documents));
+  if (node.kind === 'or') return counts.reduce((sum, count) => sum + count, 0);
+  return counts.reduce((least, count) => Math.min(least, count), counts[0] ?? 0);
 }
