@@ -78,7 +78,7 @@ export class GroupAdmin implements ClusterAdmin {
       const isForMoves = args.count === 2 && args.is(1, 'MOVES');
       const isTime = /^\d+$/.test(args.string(0)) && Number(args.string(0)) <= MAX_PAUSE;
       const isValid = isTime && (args.count === 1 || isForMoves);
-      if (isValid) parts.moves.pause(Number(args.string(0)), isForMoves ? undefined : session);
+      if (isValid) parts.moves.pause(Number(args.string(0)), session, !isForMoves);
       done(isValid ? OK : BAD_PAUSE);
     });
     host.events.started.add(() => this.#joinNext());

@@ -28,6 +28,23 @@ t.test("a backup's pause ends with its connection, and not with another's", asyn
   t.same(client.heard, ['OK']);
 });
 
+t.test("moves stay paused for a backup when a standby's copy has ended", async (t) => {
+  const { s, connect } = threeGroups(1, [1, 1, 1]);
+  const [backup, copy, mover] = [0, 1, 2].map(() => connect(s.nodes[1], 6379));
+  backup.call('RAFT.SLOTS', 'PAUSE', 10_000);
+  copy.call('RAFT.SLOTS', 'PAUSE', 10_000, 'MOVES');
+  mover.send('RAFT.SLOTS', 'MOVE', s.id(0), 6000);
+  copy.call('RAFT.SLOTS', 'PAUSE', 0);
+  s.pass(500);
+  t.same(mover.heard, []);
+  backup.close();
+  s.pass(500);
+  t.same(mover.heard, [], 'the pause of moves outlasts its connection');
+  copy.call('RAFT.SLOTS', 'PAUSE', 0);
+  s.pass(500);
+  t.same(mover.heard, ['OK'], 'and then anybody can end it');
+});
+
 t.test("a group's only node does not wait out a pause when it stops", async (t) => {
   const { s, connect } = threeGroups(1, [1, 1, 1]);
   const node = s.nodes[1];

@@ -63,7 +63,8 @@ export class Moves {
   #attempts = 0;
   #numbered = 0;
   #resumesAt = 0;
-  #pausedUntil = 0;
+  /** When each connection's pause ends. Null stands for those that have closed. */
+  readonly #pauses: Map<Session | null, number> = new Map();
   /** Slots that this process has handed over. */
   movedSlots = 0;
 
@@ -78,6 +79,12 @@ export class Moves {
     host.events.memberTick.add(() => this.#transfer?.advance());
     host.events.leadershipChanged.add(() => this.#abandon());
     host.events.loaded.add(() => this.#abandon());
+    host.events.sessionClosed.add((session) => {
+      const until = this.#pauses.get(session);
+      if (until === undefined) return;
+      this.#pauses.delete(session);
+      this.#pauses.set(null, Math.max(until, this.#pauses.get(null) ?? 0));
+    });
   }
 
   /** Whether commands for a slot that is still served must wait. */
@@ -161,11 +168,20 @@ export class Moves {
     return moves.length;
   }
 
-  /** Begins no batch for this long, and with a `session` no write across groups either. 0 ends a pause. */
-  pause(milliseconds: number, session?: Session): void {
-    this.#pausedUntil = this.#host.now() + milliseconds;
-    if (session !== undefined) this.#locks.pause(session, this.#pausedUntil);
+  /**
+   * Begins no batch for this long, and with `holdsWrites` no write across groups either. It replaces the
+   * pause of this connection and those of closed ones, so 0 ends them.
+   */
+  pause(milliseconds: number, session: Session | undefined, holdsWrites: boolean): void {
+    const until = this.#host.now() + milliseconds;
+    this.#pauses.delete(null);
+    this.#pauses.set(session ?? null, until);
+    if (session !== undefined && holdsWrites) this.#locks.pause(session, until);
     this.#host.world.timers.after(milliseconds + 1, () => this.#advance());
+  }
+
+  get #pausedUntil(): number {
+    return [...this.#pauses.values()].reduce((latest, until) => Math.max(latest, until), 0);
   }
 
   /** A node that stops does not read the end of a pause, and would wait for the move's reply. */
@@ -175,7 +191,7 @@ export class Moves {
 
   #abandon(): void {
     this.#clock = null;
-    this.#pausedUntil = 0;
+    this.#pauses.clear();
     for (const move of [...this.#queue]) this.#finish(move, LEADER_CHANGED);
     this.#transfer?.end(LEADER_CHANGED);
   }
