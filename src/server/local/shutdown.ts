@@ -13,6 +13,8 @@ export const NOT_STOPPED: ErrorReply = new ErrorReply('ERR Errors trying to SHUT
 const DRAIN_INTERVAL = 10;
 /** Milliseconds in which active clients learn that the leader has changed. */
 const FAREWELL = 100;
+/** Milliseconds in which a new leader hears from its followers, so that it can choose among them. */
+const FIRST_ANSWERS = 200;
 
 /** A client that sent SHUTDOWN: it gets a reply only if the shutdown fails. */
 export interface Asker {
@@ -48,6 +50,8 @@ export class Shutdown {
   /** The offset of the replication stream after the last reply to a client. */
   #finalOffset: number | null = null;
   #askers: Asker[] = [];
+  /** It does so only once, or nodes that all stop would keep passing the leadership around. */
+  #hasHandedOver = false;
 
   constructor(server: ShutdownHost) {
     this.#server = server;
@@ -82,10 +86,13 @@ export class Shutdown {
     logger.warning('User requested shutdown...');
     this.#state = 'handing-over';
     this.#deadline = world.timers.after(settings.shutdownTimeout * 1000, () => this.#timedOut());
-    if (!replica.isLeader || replica.raft.configuration.members.length === 1) {
-      this.#drain();
-      return;
-    }
+    if (mayHandOver(replica)) this.#handOver(replica);
+    else this.#drain();
+  }
+
+  #handOver(replica: Replica): void {
+    const { world, settings } = this.#server;
+    this.#hasHandedOver = true;
     // The other half is for the transfer and the last replies.
     const timeout = (settings.shutdownTimeout * 1000) / 2;
     const wanted = this.#server.status.leaderReturn.successor(replica);
@@ -123,9 +130,26 @@ export class Shutdown {
   }
 
   #leadershipChanged(replica: Replica): void {
-    if (this.#state !== 'handing-over' || replica.isLeader) return;
-    if (this.#farewell === 0) this.#farewell = this.#server.now() + FAREWELL;
-    this.#drain();
+    if (this.#state !== 'handing-over') return;
+    if (!replica.isLeader) {
+      if (this.#farewell === 0) this.#farewell = this.#server.now() + FAREWELL;
+      this.#drain();
+    } else if (mayHandOver(replica) && !this.#hasHandedOver) {
+      // It was elected while it waited for replies. A leader that reads no commands would stall its group.
+      this.#successorWait?.cancel();
+      this.#successorWait = this.#server.world.timers.after(FIRST_ANSWERS, () => {
+        if (!replica.isLeader) return;
+        this.#stopDraining();
+        if (this.#state === 'handing-over') this.#handOver(replica);
+      });
+    }
+  }
+
+  #stopDraining(): void {
+    this.#farewell = 0;
+    this.#drainTimer?.cancel();
+    this.#drainTimer = null;
+    for (const connection of [...this.#server.clients.all()]) connection.proceed();
   }
 
   /**
@@ -196,17 +220,19 @@ export class Shutdown {
   abort(): ErrorReply | null {
     if (this.#state !== 'handing-over') return NOT_STOPPING;
     this.#state = 'running';
-    this.#farewell = 0;
+    this.#hasHandedOver = false;
     this.#waitsEndBy = null;
     this.#finalOffset = null;
     this.#deadline?.cancel();
     this.#successorWait?.cancel();
-    this.#drainTimer?.cancel();
-    this.#drainTimer = null;
     const askers = this.#askers;
     this.#askers = [];
     for (const { done } of askers) done(NOT_STOPPED);
-    for (const connection of [...this.#server.clients.all()]) connection.proceed();
+    this.#stopDraining();
     return null;
   }
+}
+
+function mayHandOver({ isLeader, raft }: Replica): boolean {
+  return isLeader && raft.configuration.members.length > 1;
 }

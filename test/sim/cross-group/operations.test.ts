@@ -45,6 +45,25 @@ t.test("moves stay paused for a backup when a standby's copy has ended", async (
   t.same(mover.heard, ['OK'], 'and then anybody can end it');
 });
 
+t.test('a node that is elected while it stops passes the leadership on', async (t) => {
+  const { s, connect } = threeGroups(1, [3, 1, 1]);
+  const leader = s.leader(0);
+  const stopping = s.groups[0].nodes.find((node) => node !== leader);
+  const writer = connect(leader);
+  // A command for a group that hangs keeps the node from stopping at once.
+  s.must(s.leader(1), 'CLIENT', 'PAUSE', 3000);
+  const waiting = connect(stopping);
+  waiting.send('SET', 'c', 1);
+  s.pass(50);
+  stopping.machine.call(() => stopping.server.shutdown('graceful'));
+  s.must(leader, 'RAFT.TRANSFER_LEADER', stopping.server.node.replica.self);
+  s.pass(500);
+  t.same([stopping.machine.running, stopping.leads], [true, false]);
+  t.equal(writer.call('SET', 'b', 1), 'OK');
+  s.pass(3000);
+  t.same([waiting.heard, stopping.machine.running], [['OK'], false]);
+});
+
 t.test("a group's only node does not wait out a pause when it stops", async (t) => {
   const { s, connect } = threeGroups(1, [1, 1, 1]);
   const node = s.nodes[1];
