@@ -164,7 +164,10 @@ export class Observer {
   }
 }
 
-/** Wiped servers with `raft.peers` form a new group, which is outside until it meets the others. */
+/**
+ * Wiped servers with `raft.peers` form a new group, which is outside until it meets the others. So is a
+ * removed one, whose witness may still run.
+ */
 function isInCluster({ groups }: Fleet, group: Group): boolean {
   const { id, slots } = group;
   const others = groups.filter((other) => other !== group);
@@ -172,7 +175,7 @@ function isInCluster({ groups }: Fleet, group: Group): boolean {
     others.length === 0 ||
     group.holdsAll ||
     (slots !== null && heldBy(slots.state, id).length > 0) ||
-    others.some((other) => other.slots?.group(id) !== undefined)
+    others.some((other) => (other.slots?.group(id)?.status ?? 'forgotten') !== 'forgotten')
   );
 }
 

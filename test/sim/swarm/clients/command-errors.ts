@@ -21,6 +21,7 @@ const ABOUT_VALUES = new RegExp(
     'The entries_added ',
     'The stream has exhausted',
     'Invalid stream ID',
+    '(mode must be SILENT|Invalid RETRYCOUNT)',
     '.*(XCLAIM|XNACK|XINFO|PFDEBUG|HLL|numids)',
     'invalid expire time',
     '(need numeric|unsupported unit|radius cannot|height or width cannot)',
