@@ -6,8 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { sha1 } from '../../../src/base/sha1.ts';
 import type { Words } from '../../conformance/generator.ts';
 import { eventually, type RealNode, temporaryFolder } from '../../support/real-cluster.ts';
+import { additionsFor } from './additions.ts';
 import { BLOCKED, CHANGES, DATA, lines, PROGRAM_CHANGES, PROGRAMS } from './dataset.ts';
-import { additionsFor } from './level-3.ts';
+import { levelOf } from './previous.ts';
 import { ARCHIVES, open, Release, SETTLE_MS, send } from './release.ts';
 import { sensitiveEntries } from './sensitive-entries.ts';
 import { type Expected, readValues } from './values.ts';
@@ -45,6 +46,7 @@ async function write(node: RealNode): Promise<Expected> {
   await node.call('RAFT.CLUSTER', 'INIT');
   const hasPrograms = Array.isArray(await node.say('FUNCTION', 'LIST'));
   await send(node, hasPrograms ? [...DATA, ...PROGRAMS] : DATA);
+  const level = await levelOf(node);
   const added = await additionsFor(node);
   await send(node, added.data);
   for (const [i, words] of BLOCKED.entries()) {
@@ -79,7 +81,7 @@ async function write(node: RealNode): Promise<Expected> {
     release.verify(backup).snapshot?.index,
     'a later snapshot took the log tail',
   );
-  return { snapshot, end, indexes: [stored.snapshot.index, stored.log.last] };
+  return { snapshot, end, indexes: [stored.snapshot.index, stored.log.last], level };
 }
 
 const node = await release.node(path.join(folder, 'node'));

@@ -1,6 +1,5 @@
 /** What releases store from feature level 3 on. */
 import type { Words } from '../../conformance/generator.ts';
-import type { RealNode } from '../../support/real-node.ts';
 import { lines, times } from './dataset.ts';
 
 export interface Additions {
@@ -37,7 +36,7 @@ function edits(json: string, bloom: string): Words[] {
     BF.INSERT ${bloom} NOCREATE ITEMS x y z`);
 }
 
-const LEVEL_3: Additions = {
+export const LEVEL_3: Additions = {
   data: [
     ...lines(`
       FT.CREATE hashes ON HASH PREFIX 1 hash: SCHEMA m0 TAG m1 TEXT sum NUMERIC SORTABLE
@@ -100,9 +99,3 @@ const LEVEL_3: Additions = {
     ],
   ],
 };
-
-/** Nothing for a node of an earlier release. */
-export async function additionsFor(node: RealNode): Promise<Additions> {
-  const level = Number((await node.info('raft'))['raft_feature_level']);
-  return level >= 3 ? LEVEL_3 : { data: [], changes: [], recorded: [], probes: [] };
-}

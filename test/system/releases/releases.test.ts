@@ -25,6 +25,9 @@ async function unpack(
   });
   execFileSync('tar', ['-xzf', path.join(ARCHIVES, archive), '-C', folder]);
   const expected = JSON.parse(readFileSync(path.join(folder, 'expected.json'), 'utf8'));
+  if ((expected.level ?? 0) < 4)
+    for (const values of [expected.snapshot, expected.end])
+      values.probes = values.probes.map(inOldOrder);
   return { node, backup: path.join(folder, 'backup.balsa'), expected };
 }
 
@@ -34,8 +37,7 @@ function inOldOrder({ words, reply }: Values['probes'][number]): Values['probes'
   return { words: isByKey ? [...words, 'SORTBY', '__key'] : words, reply };
 }
 
-async function holds(t: Test, node: RealNode, recorded: Values, when: string): Promise<boolean> {
-  const values = { ...recorded, probes: recorded.probes.map(inOldOrder) };
+async function holds(t: Test, node: RealNode, values: Values, when: string): Promise<boolean> {
   const found = await readValues(
     node,
     values.probes.map(({ words }) => words),

@@ -9,8 +9,8 @@ import { everyType } from '../../redis-files/fixture.ts';
 import { eventually, type RealNode } from '../../support/real-cluster.ts';
 import { RespClient } from '../../support/resp-client.ts';
 import { REDIS_7 } from '../migration/redis-process.ts';
+import { additionsFor } from './additions.ts';
 import { CHANGES, DATA, PROGRAM_CHANGES, PROGRAMS } from './dataset.ts';
-import { additionsFor } from './level-3.ts';
 import { SETTLE_MS, send } from './release.ts';
 import { at, type Site, slotFacts } from './site.ts';
 import { readValues, type Values } from './values.ts';
@@ -237,10 +237,86 @@ const transaction: Shape = {
   },
 };
 
+/**
+ * A leader and a reader. Their snapshots have an unfinished import beside the data that it replaces, and
+ * their logs one more piece. The import is undone when they are opened.
+ */
+const importing: Shape = {
+  nodes: [[], ['--raft.reader', 'yes']],
+  groups: 1,
+  async write(site) {
+    const [leader, reader] = site.nodes;
+    await leader.call('RAFT.CLUSTER', 'INIT');
+    await reader.call('RAFT.CLUSTER', 'JOIN', at(leader));
+    await send(leader, [...DATA, ...(await additionsFor(leader)).data, ...PROGRAMS]);
+    await sleep(SETTLE_MS);
+    const values = await site.values(1);
+    const piece = (n) => ['RAFT.LOAD', 'PIECE', 'file', `${n}`, '10', `\x00\x01${n}\x01v`];
+    await send(leader, [['RAFT.LOAD', 'BEGIN', 'file', 'REPLACE'], piece(0)]);
+    await sleep(SETTLE_MS);
+    for (const node of site.nodes) await node.call('RAFT.DEBUG', 'COMPACT');
+    await send(leader, [piece(1)]);
+    return values;
+  },
+  async open(site) {
+    await site.start();
+    site.release.admin('import', '--to', at(site.nodes[0]), '--abort');
+  },
+  async goOn({ nodes: [leader, reader] }) {
+    assert.equal(
+      String(await leader.call('FT.SEARCH', 'library', 'haus', 'NOCONTENT')),
+      '1,book:1',
+    );
+    await leader.call('SET', 'new', 'v');
+    const client = await reader.client();
+    await client.ok('READONLY');
+    const hasWrite = async () => (await client.ok('EXISTS', 'new', 'book:1')) === 2;
+    await until('the reader to have the write', hasWrite).finally(() => client.close());
+    assert.equal((await leader.info('raft'))['raft_num_voting_nodes'], '1');
+  },
+};
+
+/** One node is the standby of two groups. It is opened without them. */
+const standby: Shape = {
+  nodes: [[], ...transaction.nodes],
+  groups: 1,
+  async write(site) {
+    const [copy, ...sources] = site.nodes;
+    site.release.admin('cluster', 'create', ...sources.map(at), '--copies', '1');
+    await standalone('FT.CREATE notes SCHEMA text TEXT');
+    await standalone('HSET note text running');
+    await copy.call('RAFT.CLUSTER', 'INIT');
+    await copy.call('REPLICAOF', '127.0.0.1', `${sources[0].port}`);
+    await reaches(copy, 'first');
+    await reaches(copy, 'snapshot');
+    for (const node of site.nodes) await node.call('RAFT.DEBUG', 'COMPACT');
+    await reaches(copy, 'log');
+    for (const node of sources) await node.stop('SIGKILL');
+    return site.values(1);
+  },
+  open: (site) => site.start(site.nodes.slice(0, 1)),
+  async goOn(site) {
+    const [copy, ...sources] = site.nodes;
+    assert.match(String(await copy.say('SET', 'k', 'v')), /READONLY/);
+    await site.start(sources);
+    await reaches(copy, 'later');
+    assert.equal(String(await copy.call('FT.SEARCH', 'notes', 'run', 'NOCONTENT')), '1,note');
+  },
+};
+
+/** Writes to both groups of the source, and waits until the standby has that. */
+async function reaches(copy: RealNode, value: string): Promise<void> {
+  await eventually('a write', () => standalone(`MSET a ${value} b ${value}`), PATIENCE);
+  const hasValue = async () => String(await copy.call('MGET', 'a', 'b')) === `${value},${value}`;
+  await until(`the standby to have ${value}`, hasValue);
+}
+
 export const SHAPES: Readonly<Record<string, Shape>> = {
   'slots-arriving': sharded((_, target) => target.state.arrivals.some(({ next }) => next > 0)),
   'slots-released': sharded((source) => source.state.departure !== null),
   witness,
   following,
   transaction,
+  importing,
+  standby,
 };

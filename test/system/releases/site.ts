@@ -80,8 +80,8 @@ export class Site {
         // A new leader knows of a move only when it has applied its log, which this read waits for.
         await node.call('DBSIZE');
         const { state } = await slotFacts(node);
-        if (state !== null && (state.departure !== null || state.arrivals.length > 0))
-          return undefined;
+        // A copy whose source has released nothing stays for a minute, and must not show meanwhile.
+        if (state !== null && state.departure !== null) return undefined;
         leaders.push(node);
       }
       return leaders.length === groups ? leaders : undefined;

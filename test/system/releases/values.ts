@@ -21,6 +21,8 @@ export interface Expected {
   readonly end: Values;
   /** The last entry of the snapshot, and of the log. */
   readonly indexes: readonly [number, number];
+  /** The feature level of the release. Archives from before 0.4 lack it. */
+  readonly level?: number;
 }
 
 /** Sends a command whose arguments are latin1. */
