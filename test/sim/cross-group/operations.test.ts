@@ -306,3 +306,16 @@ t.test('no part of a transaction commits while its script is in a group that fol
     PORT,
   ),
 );
+
+t.test('a group that knows no holder of any slot confirms no command on all keys', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 1 }));
+  const node = s.start(1, [...STANDALONE, '--raft.slot-config', '']).node(0);
+  s.must(node, 'RAFT.CLUSTER', 'INIT');
+  s.pass(500);
+  for (const words of [['FLUSHDB'], ['FLUSHALL'], ['SWAPDB', 0, 1], ['FT.SEARCH', 'i', '*']]) {
+    const client = new PlainClient(s.simulation, node);
+    client.send(...words);
+    s.pass(12_000);
+    t.match(`${client.heard}`, /Hash slots 0-16383 are not served/, words[0]);
+  }
+});

@@ -39,6 +39,7 @@ export class Plan {
   readonly #needs: Needs;
   /** The keys whose values must be at the home, by {@link nameOf}. */
   readonly #joint: Map<string, KeyName>;
+  readonly #isAboutAll: boolean;
   /** Empty unless the transaction is about all keys. */
   readonly #all: string[];
   readonly #splits: readonly Split[];
@@ -57,7 +58,8 @@ export class Plan {
     this.#needs = needs;
     const { operations, watches = [] } = work;
     const hasPatterns = needs.patterns.length > 0;
-    this.#all = hasPatterns || operations.some(isAboutAll) ? holdersOf(view) : [];
+    this.#isAboutAll = hasPatterns || operations.some(isAboutAll);
+    this.#all = this.#isAboutAll ? holdersOf(view) : [];
     this.#joint = this.#jointKeys();
     const keys = [...watches, ...needs.keys.values()];
     for (const operation of operations) for (const key of operation.keys) keys.push(key);
@@ -88,7 +90,7 @@ export class Plan {
   /** Why it cannot run by this map; null: it can. */
   get unserved(): ErrorReply | null {
     if (this.parts.has(NOWHERE)) return new ErrorReply('CLUSTERDOWN Hash slot not served');
-    const free = this.#all.length === 0 ? [] : without(ALL_SLOTS, this.#view.state.ranges);
+    const free = this.#isAboutAll ? without(ALL_SLOTS, this.#view.state.ranges) : [];
     if (free.length === 0) return null;
     return new ErrorReply(`CLUSTERDOWN Hash slots ${formatRanges(free)} are not served`);
   }
