@@ -132,8 +132,10 @@ export async function repairMembers(run: Run): Promise<void> {
     if (leader === undefined || members === undefined) continue;
     for (const { id, host, isHosted } of members) {
       const node = run.fleet.at(host);
-      const isUndecided =
-        !node?.machine.running || !/^(up|uninit)/.test(node.server?.node.state ?? '');
+      // If no machine has its address, it is gone once all of them have started without it.
+      const isUndecided = node
+        ? !hasStarted(node)
+        : !run.isCalming || !run.fleet.nodes.every(hasStarted);
       // A server whose JOIN timed out may have joined another group since, with the same id.
       const isIt = ({ self, clusterId }: Replica): boolean =>
         self === id && clusterId === group.clusterId;
@@ -141,7 +143,7 @@ export async function repairMembers(run: Run): Promise<void> {
       if (isUndecided || group.members.some(isIt)) continue;
       // The group places such a witness anew by itself.
       if (isHosted) continue;
-      if (node.isEmpty && !node.isForeign) {
+      if (node?.isEmpty && !node.isForeign) {
         if (run.isCalming || !('raft.peers' in node.settings)) await joinTo(run, node, group);
       } else await removing(run, () => run.ask(leader, 'RAFT.NODE', 'REMOVE', `${id}`));
     }
@@ -149,6 +151,10 @@ export async function repairMembers(run: Run): Promise<void> {
       for (const node of await emptyNodes(run, 1)) await joinTo(run, node, group);
     }
   }
+}
+
+function hasStarted({ machine, server }: Node): boolean {
+  return machine.running && /^(up|uninit)/.test(server?.node.state ?? '');
 }
 
 /** The remedy that the output of `cluster status` names for a server whose join has failed. */
