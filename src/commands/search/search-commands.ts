@@ -2,6 +2,7 @@ import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { refuse } from '../../search/errors.ts';
 import type { IndexRead } from '../../search/index-read.ts';
+import { inWorkspace } from '../../search/tables/workspace.ts';
 import type { Command, DataCommand, RunContext } from '../command.ts';
 import { currentIndex, requireAllKeys } from './access.ts';
 import { levelledCommand, searchCommand } from './declare.ts';
@@ -23,7 +24,8 @@ const ON_CONTENTS = { kind: 'read', flags: ['readonly'], usesIndex: 'contents', 
 /** On all keys. With several groups, the client's node runs the parts instead. */
 function run(context: RunContext, read: IndexRead): Reply {
   requireAllKeys(context.keyspace, read.command.toUpperCase());
-  return read.reply(currentIndex(context, read) ?? refuse(read.unknownIndex), context);
+  const index = currentIndex(context, read) ?? refuse(read.unknownIndex);
+  return inWorkspace(() => read.reply(index, context));
 }
 
 const ftSearch: DataCommand = levelledCommand({

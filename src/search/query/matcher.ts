@@ -8,6 +8,7 @@ import { NONE } from '../tables/column.ts';
 import { concatenated, distinct, membership, retain, within, without } from '../tables/id-sets.ts';
 import type { Postings, Range } from '../tables/postings.ts';
 import type { Span } from '../tables/sorted-ids.ts';
+import { temporary, temporaryCopy } from '../tables/workspace.ts';
 import { Estimates } from './estimates.ts';
 import { fittingTerms } from './patterns.ts';
 import type { Filter, Intersection, Origin, TermPattern, TextFilter } from './syntax.ts';
@@ -101,7 +102,7 @@ export class Matcher {
     const { ids, places } = postings.idsOfEach(documents);
     this.#budget.spendSteps((ids.length * rows.rowBytes) / VECTOR_BYTES_PER_STEP);
     const ofRows = rows.distances(vector, ids);
-    const distances = new Float64Array(documents.length).fill(Number.NaN);
+    const distances = temporary(Float64Array, documents.length).fill(Number.NaN);
     for (let i = 0; i < ids.length; i++) {
       const place = places[i] as number;
       if (!((distances[place] as number) <= (ofRows[i] as number)))
@@ -196,7 +197,7 @@ export class Matcher {
     this.#budget.answer(documents.length, documents.BYTES_PER_ELEMENT);
     return without(
       documents,
-      part.cost < documents.length ? part.list() : part.narrow(documents.slice()),
+      part.cost < documents.length ? part.list() : part.narrow(temporaryCopy(documents)),
       this.#index.keys.lastId,
     );
   }
@@ -206,7 +207,10 @@ export class Matcher {
     const narrow: Plan['narrow'] = (documents) =>
       without(
         documents,
-        parts.reduce<Int32Array>((rest, part) => this.#except(rest, part), documents.slice()),
+        parts.reduce<Int32Array>(
+          (rest, part) => this.#except(rest, part),
+          temporaryCopy(documents),
+        ),
         this.#index.keys.lastId,
       );
     if (cost > this.#index.keys.size) return this.#scan(narrow);

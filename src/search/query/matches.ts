@@ -3,6 +3,7 @@ import type { Budget } from '../../budget/budget.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
 import type { SearchContext } from '../context.ts';
 import { parseQuery as parseAtLevel3 } from '../level-3/parser.ts';
+import { temporary, temporaryCopy } from '../tables/workspace.ts';
 import { Matcher } from './matcher.ts';
 import type { QueryOptions } from './options.ts';
 import { parseQuery } from './parser.ts';
@@ -78,12 +79,12 @@ export class Matches {
   ): number[] {
     const { index } = this;
     const byVersion = (some: Int32Array, wanted: number): number[] => {
-      const versions = index.versions.gather(some, new Float64Array(some.length));
+      const versions = index.versions.gather(some, temporary(Float64Array, some.length));
       if (newestFirst) for (let i = 0; i < some.length; i++) versions[i] = -(versions[i] as number);
       return lowest(index, some, versions, wanted);
     };
     this.#budget.look(documents.length);
-    const copy = documents.slice();
+    const copy = temporaryCopy(documents);
     return ranks === null ? byVersion(copy, count) : lowest(index, copy, ranks, count, byVersion);
   }
 

@@ -2,6 +2,7 @@ import type { Budget } from '../../budget/budget.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
 import type { Column } from '../tables/column.ts';
 import { Scratch } from '../tables/scratch.ts';
+import { temporary, temporaryCopy } from '../tables/workspace.ts';
 import type { Matcher } from './matcher.ts';
 import type { QueryOptions } from './options.ts';
 import { spread } from './proximity.ts';
@@ -88,9 +89,10 @@ export class Scoring {
     budget.answer(documents.length, Float64Array.BYTES_PER_ELEMENT);
     if (scorer === null) return Float64Array.from(documents, (id) => index.ownScore(id));
     if (documents.length === 0 || (scorer.needsWords && index.text === null))
-      return new Float64Array(documents.length);
+      return temporary(Float64Array, documents.length);
     const statistics = options.statistics ?? own();
-    if (scorer.needsWords && statistics.length === 0) return new Float64Array(documents.length);
+    if (scorer.needsWords && statistics.length === 0)
+      return temporary(Float64Array, documents.length);
     const scoring = new Scoring(parts, scorer, statistics, documents.length);
     try {
       return scoring.#final(documents);
@@ -103,7 +105,7 @@ export class Scoring {
     const index = this.#index;
     const { scorer, tanhFactor } = this.#options;
     const { divisor, takesBest } = this.#scorer;
-    if (this.#root === null) return new Float64Array(documents.length);
+    if (this.#root === null) return temporary(Float64Array, documents.length);
     this.#budget.expect(this.#leastSteps(this.#root, documents.length));
     const hasSpread = divisor === undefined ? null : this.#withSpread(this.#root, documents);
     const scores = this.#scores(this.#root, documents);
@@ -142,13 +144,13 @@ export class Scoring {
 
   /** Marks the documents whose words must be read. Most matches of a union have only one of its parts. */
   #withSpread(root: ScoreNode, documents: Int32Array): Uint8Array {
-    let marks = new Uint8Array(documents.length).fill(1);
+    let marks = temporary(Uint8Array, documents.length).fill(1);
     if (root.kind === 'or') {
       const places = this.#placesOf(documents);
       const counts = new Uint8ClampedArray(documents.length);
       this.#budget.spendSteps(root.parts.length * documents.length * PLACE_STEPS);
       for (const { filter } of root.parts)
-        for (const document of this.#matcher.narrow(filter, documents.slice())) {
+        for (const document of this.#matcher.narrow(filter, temporaryCopy(documents))) {
           const place = (places[document] as number) - 1;
           counts[place] = (counts[place] as number) + 1;
         }
@@ -184,7 +186,7 @@ export class Scoring {
 
   /** All of `documents` match the node, unless it has only terms, which give 0 for the others. */
   #scores(node: ScoreNode, documents: Int32Array): Float64Array {
-    const scores = new Float64Array(documents.length);
+    const scores = temporary(Float64Array, documents.length);
     this.#budget.spendSteps(documents.length * SCORE_STEPS);
     if (this.#addDirectly(node, documents, scores, false)) return scores;
     if (node.kind === 'and')
@@ -233,7 +235,7 @@ export class Scoring {
     const some =
       areMatches || hasOnlyTerms(node)
         ? documents
-        : this.#matcher.narrow(node.filter, documents.slice());
+        : this.#matcher.narrow(node.filter, temporaryCopy(documents));
     const scores = this.#scores(node, some);
     for (let i = 0, place = 0; i < some.length; i++, place++) {
       while (documents[place] !== some[i]) place++;
@@ -274,7 +276,7 @@ export class Scoring {
     if (filter.kind === 'text' && this.#addByRecords(filter, weight, documents, rarityOf)) return;
     const places = this.#placesOf(documents);
     const lists = termLists(this.#index, this.#matcher, filter, this.#budget);
-    const isScored = lists.length > 1 ? new Uint8Array(documents.length) : null;
+    const isScored = lists.length > 1 ? temporary(Uint8Array, documents.length) : null;
     const postings = lists.reduce((sum, { count }) => sum + count, 0);
     this.#budget.spendSteps(
       Math.min(postings, documents.length) * SCORE_STEPS + (isScored?.length ?? 0),

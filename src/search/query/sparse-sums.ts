@@ -1,3 +1,5 @@
+import { temporary } from '../tables/workspace.ts';
+
 /** Adds a score to a sum. `takesBest` keeps the higher of both instead. */
 export function combined(sum: number, score: number, takesBest: boolean): number {
   return takesBest ? Math.max(sum, score) : sum + score;
@@ -15,8 +17,8 @@ export class SparseSums {
   #count = 0;
 
   constructor(places: number, takesBest: boolean) {
-    this.#sums = new Float64Array(places);
-    this.#used = new Int32Array(places);
+    this.#sums = temporary(Float64Array, places);
+    this.#used = temporary(Int32Array, places);
     this.#takesBest = takesBest;
   }
 

@@ -2,6 +2,7 @@ import { fail } from '../../base/assert.ts';
 import type { Budget } from '../../budget/budget.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
 import { retain } from '../tables/id-sets.ts';
+import { temporaryCopy } from '../tables/workspace.ts';
 import type { Matcher } from './matcher.ts';
 import { fittingTerms } from './patterns.ts';
 import type { TermFilter } from './score-tree.ts';
@@ -66,7 +67,9 @@ function tagLists(
       countServed: () => matcher.matches(alone).length,
       read(among) {
         const documents =
-          count > among.length ? matcher.narrow(alone, among.slice()) : matcher.matches(alone);
+          count > among.length
+            ? matcher.narrow(alone, temporaryCopy(among))
+            : matcher.matches(alone);
         return { documents, count: documents.length };
       },
     };

@@ -2,6 +2,7 @@ import type { Budget } from '../../budget/budget.ts';
 import { NONE } from '../tables/column.ts';
 import { retain } from '../tables/id-sets.ts';
 import { Scratch } from '../tables/scratch.ts';
+import { temporary, temporaryCopy } from '../tables/workspace.ts';
 import { DocumentWords } from '../text/document-words.ts';
 import type { Occurrences } from '../text/posting-lists.ts';
 import { SHARED_BIT, type TextField, type TextIndex } from '../text/text-index.ts';
@@ -68,10 +69,10 @@ export function documentsWith(all: readonly TextTerms[], most: number, lastId: n
   const [only] = all;
   if (all.length === 1 && only?.ids.length === 1) {
     const { documents, count } = only.occurrences(0);
-    return documents.slice(0, count);
+    return temporaryCopy(documents, count);
   }
   const marks = markScratch.take(lastId + 1);
-  const found = new Int32Array(most + 1);
+  const found = temporary(Int32Array, most + 1);
   let filled = 0;
   try {
     for (const terms of all)
@@ -183,8 +184,8 @@ export class TextTerms {
     this.#allKept.postings += postings;
     this.unkept -= postings;
     this.#kept[rank] = {
-      documents: documents.slice(0, count),
-      frequencies: frequencies.slice(0, count),
+      documents: temporaryCopy(documents, count),
+      frequencies: temporaryCopy(frequencies, count),
       count,
     };
     return found;

@@ -1,5 +1,7 @@
 /** Sets of ids as arrays. */
 
+import { temporary } from './workspace.ts';
+
 /** A set with at least one in so many of all ids is handled by a pass over all of them. */
 const DENSE_ONE_IN = 256;
 
@@ -9,7 +11,7 @@ export function isDense(count: number, lastId: number): boolean {
 
 /** A byte for each id: 1 for those in `ids`. */
 function marksOf(ids: Int32Array, lastId: number): Uint8Array {
-  const marks = new Uint8Array(lastId + 1);
+  const marks = temporary(Uint8Array, lastId + 1);
   for (let i = 0; i < ids.length; i++) marks[ids[i] as number] = 1;
   return marks;
 }

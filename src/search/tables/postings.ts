@@ -1,5 +1,6 @@
 import { Column, IdPool, type Meter, NONE } from './column.ts';
 import { SortedIds, type Span } from './sorted-ids.ts';
+import { temporary } from './workspace.ts';
 
 export interface Range {
   readonly min: number;
@@ -88,20 +89,20 @@ export class Postings {
 
   /** A document comes once for each of its values in the spans. */
   documentsIn(spans: readonly Span[]): Int32Array {
-    const found = new Int32Array(this.count(spans));
+    const found = temporary(Int32Array, this.count(spans));
     spans.reduce((at, span) => this.#order.copy(span, found, at), 0);
     return this.#documents.gather(found, found);
   }
 
   /** The first value of each document; NaN if it has none. */
   firstOfEach(documents: Int32Array): Float64Array {
-    const heads = this.#heads.gather(documents, new Int32Array(documents.length));
+    const heads = this.#heads.gather(documents, temporary(Int32Array, documents.length));
     return this.#values.gather(heads, new Float64Array(heads.length));
   }
 
   /** Where values are ids: all of these documents, and for each the place of its document. */
   idsOfEach(documents: Int32Array): { ids: Int32Array; places: Int32Array } {
-    const heads = this.#heads.gather(documents, new Int32Array(documents.length));
+    const heads = this.#heads.gather(documents, temporary(Int32Array, documents.length));
     let most = heads.length;
     if (this.mayRepeat)
       for (const head of heads)
