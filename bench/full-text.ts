@@ -79,20 +79,25 @@ const QUERIES: Record<string, (rank: (low: number, high: number) => string) => s
   'any of three, by TFIDF': (rank) => [1, 2, 3].map(() => rank(50, 5000)).join('|'),
 };
 
+/** The length of each series on balsa. Queries differ much in cost, so Redis must get the same ones. */
+const lengths: Map<string, number> = new Map();
+
 /** Returns the times of its queries, ascending. */
 async function series(client: RespClient, title: string, round: number): Promise<number[]> {
   const random = new Prng(title.length, round);
   const rank = (low: number, high: number) => stem(low + random.below(high - low));
   const times: number[] = [];
-  for (const end = performance.now() + SERIES_MS; times.length < MAX_QUERIES; ) {
+  const length = lengths.get(`${title} ${round}`);
+  for (const end = performance.now() + SERIES_MS; times.length < (length ?? MAX_QUERIES); ) {
     const words = ['FT.SEARCH', 'i', QUERIES[title](rank), 'TIMEOUT', '0', 'DIALECT', '2'];
     if (title.endsWith('TFIDF')) words.push('SCORER', 'TFIDF');
     const start = performance.now();
     const reply = await client.call(...words);
     equal(isError(reply) && reply.text, false);
     times.push(performance.now() - start);
-    if (start > end && times.length >= 30) break;
+    if (length === undefined && start > end && times.length >= 30) break;
   }
+  lengths.set(`${title} ${round}`, times.length);
   return times.sort((a, b) => a - b);
 }
 
@@ -147,6 +152,7 @@ function run(name: ServerName, options: string[], keys: number): Promise<Figures
 }
 
 for (const keys of SIZES) {
+  lengths.clear();
   const ours = await run('balsa', [], keys);
   const theirs = MODULE === undefined ? null : await run('redis', ['--loadmodule', MODULE], keys);
   console.log(`${keys} documents: balsa, Redis, their ratio, and the cold p99 of both in ms`);
