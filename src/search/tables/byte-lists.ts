@@ -11,7 +11,6 @@ const CAPACITY = 3;
 /** A longer list has a buffer of its own. */
 const MAX_CELL_BYTES = 8192;
 const OWN_BUFFER = -1;
-const PREFETCHED_BYTES = 128;
 /** What V8 needs for a buffer besides its bytes. */
 const BUFFER_BYTES = 200;
 const NO_BYTES: Buffer = Buffer.alloc(0);
@@ -50,24 +49,6 @@ export class ByteLists implements CellOwners {
 
   capacity(id: number): number {
     return this.#records.has(id) ? this.#records.get(id, CAPACITY) : 0;
-  }
-
-  /**
-   * Brings the beginnings of these lists, none of which is empty, into the processor's cache. In such short
-   * loops it waits for many at once. The result only keeps the compiler from dropping the reads.
-   */
-  prefetch(ids: Int32Array): number {
-    let sum = 0;
-    for (let i = 0; i < ids.length; i++) sum ^= this.#records.get(ids[i] as number, START);
-    for (let i = 0; i < ids.length; i++) {
-      const id = ids[i] as number;
-      const bytes = this.bytes(id);
-      const start = this.#records.get(id, START);
-      const last = start + Math.min(this.#records.get(id, LENGTH) - 1, PREFETCHED_BYTES);
-      sum ^=
-        (bytes[start] as number) ^ (bytes[(start + last) >> 1] as number) ^ (bytes[last] as number);
-    }
-    return sum;
   }
 
   /** The list must have that capacity. */

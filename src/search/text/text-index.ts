@@ -2,7 +2,9 @@ import { fail } from '../../base/assert.ts';
 import type { Field, Schema } from '../schema.ts';
 import { ByteLists, putVarint, readVarints, varintBytes } from '../tables/byte-lists.ts';
 import { Column, type Meter, NONE } from '../tables/column.ts';
+import { retain } from '../tables/id-sets.ts';
 import { Scratch } from '../tables/scratch.ts';
+import { PairSignatures } from './pair-signatures.ts';
 import { PostingLists } from './posting-lists.ts';
 import { LANGUAGES, type Language } from './stemmers.ts';
 import { Tally } from './tally.ts';
@@ -22,8 +24,6 @@ const MAX_NOTED_NUMBERS = 10_000;
 /** Bytes for each distinct term of a document and each number of its record, as on any node. */
 const TERM_WEIGHT = 40;
 const NUMBER_WEIGHT = 3;
-/** So many records are brought into the processor's cache together. */
-const PREFETCHED = 64;
 
 /** What a document has in one field. */
 export interface FieldTexts {
@@ -73,6 +73,7 @@ export class TextIndex {
   totalNumbers = 0;
   terms = 0;
   readonly #records: ByteLists;
+  readonly #pairs: PairSignatures;
   readonly #counts: Column;
   readonly #weights: Column;
   readonly #changedAt: Column;
@@ -95,6 +96,7 @@ export class TextIndex {
     this.lengths = new Column(meter, Float64Array);
     this.highestFrequencies = new Column(meter);
     this.#records = new ByteLists(meter);
+    this.#pairs = new PairSignatures(meter);
     this.#counts = new Column(meter);
     this.#weights = new Column(meter);
     this.#changedAt = new Column(meter, Float64Array);
@@ -124,14 +126,11 @@ export class TextIndex {
     const pair = Buffer.alloc(varintBytes(first) + varintBytes(second));
     const middle = putVarint(pair, 0, first);
     putVarint(pair, middle, second);
-    let kept = 0;
-    for (let i = 0; i < documents.length; i++) {
-      if (i % PREFETCHED === 0) this.#records.prefetch(documents.subarray(i, i + PREFETCHED));
-      const document = documents[i] as number;
-      if (this.#hasBytes(document, pair, middle) && hasPair(this.record(document), first, second))
-        documents[kept++] = document;
-    }
-    return documents.subarray(0, kept);
+    return retain(
+      this.#pairs.keepPossible(documents, first, second),
+      (document) =>
+        this.#hasBytes(document, pair, middle) && hasPair(this.record(document), first, second),
+    );
   }
 
   /** Whether a record has the bytes of a pair, whose second word begins at `middle`. It decodes nothing. */
@@ -161,6 +160,7 @@ export class TextIndex {
       this.#add(document, record, entry);
       this.#remove(old, entry);
       this.#store(document, record);
+      this.#notePairs(document, record);
     } else if (record.count > MAX_NOTED_NUMBERS) this.#allChangedAt = entry;
     else {
       const { terms, count } = this.#tally(record);
@@ -251,6 +251,18 @@ export class TextIndex {
       this.vocabulary.release(term);
       this.terms--;
       this.#lastRemovedAt = entry;
+    }
+  }
+
+  #notePairs(document: number, { numbers, count }: WordRecord): void {
+    this.#pairs.clear(document);
+    for (let i = 1, last = NONE; i < count; i++) {
+      const word = numbers[i] as number;
+      if (word === VALUE_MARK) i++;
+      else {
+        this.#pairs.add(document, last, word);
+        last = word;
+      }
     }
   }
 
