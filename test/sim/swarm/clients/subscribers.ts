@@ -70,6 +70,11 @@ function isServing({ isVoter, isWitness, machine }: Node): boolean {
   return isVoter && !isWitness && !machine.isPaused;
 }
 
+/** A node that lags may not know yet that its group has given slots away. */
+function isUnsharded({ replica, group }: Node): boolean {
+  return replica?.keyspace.slots === null && group.slots === null;
+}
+
 function isAtLevelFour({ fleet }: Run): boolean {
   return fleet.nodes.every(({ replica }) => (replica?.keyspace.level ?? 4) >= 4);
 }
@@ -112,7 +117,7 @@ export const subscribers: Feature = {
       for (const { owed, isStandalone, node } of open) {
         // The main port has the notifications of its own group only.
         if (!isWrite) owed.push(`message ${text}`, `pmessage ${text}`);
-        else if (isStandalone || node.replica?.keyspace.slots === null) owed.push(`set ${text}`);
+        else if (isStandalone || isUnsharded(node)) owed.push(`set ${text}`);
       }
     });
     publisher.close();
