@@ -73,7 +73,7 @@ export const exportCommand: AdminCommand = {
     }
     const login = loginOf(tools, options);
     const meter = new Meter(tools);
-    const { groups, routing } = await readLayout(login, from);
+    const { groups, routing, unlisted } = await readLayout(login, from);
     if (groups.length === 0) throw new AdminError('no group of the cluster holds any slots yet');
     const connections: Client[] = [];
     try {
@@ -84,7 +84,13 @@ export const exportCommand: AdminCommand = {
       );
       checkSlots(sources, routing);
       const job = { path, sources, meter, form };
-      return report(tools, job, await write(tools, job));
+      const status = report(tools, job, await write(tools, job));
+      if (unlisted === undefined) return status;
+      meter.warn(
+        `the file lacks the keys of group ${unlisted}, for which ${addressText(from)} has no address. ` +
+          'To export all keys, link the groups with CLUSTER MEET',
+      );
+      return PARTIAL;
     } finally {
       for (const connection of connections) connection.close();
     }

@@ -21,6 +21,8 @@ export interface Layout {
   /** The nodes of each, the one to ask first at the front. */
   readonly groups: readonly (readonly NodePlace[])[];
   readonly routing: Routing;
+  /** A group that holds slots but is not among them, because the node has no address for it. */
+  readonly unlisted?: string | undefined;
 }
 
 /** `needsGroups`: it fails on a standalone port that hides the groups, which would pass for one. */
@@ -62,9 +64,11 @@ export async function readLayout(
     const isMember = only.some((node) => node.id === id);
     if (isMember) return { groups: [[entrance, ...only]], routing: ONE_GROUP };
   }
-  const placement = (await slotState(login, given))?.placement;
+  const state = await slotState(login, given);
+  const unlisted = state?.ranges.find(({ first }) => holders[first] === -1)?.group;
+  const placement = state?.placement;
   const rules = placement === undefined ? null : new RuleTable(placement.rules);
-  return { groups, routing: { groups: groups.length, holders, rules } };
+  return { groups, routing: { groups: groups.length, holders, rules }, unlisted };
 }
 
 /** Null: the server is not sharded, is no balsa, or does not tell this user. */

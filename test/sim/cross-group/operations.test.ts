@@ -4,6 +4,7 @@ import { Prng } from '../../../src/base/prng.ts';
 import { ShardedCluster } from '../groups/sharded-cluster.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { PlainClient, STANDALONE } from '../standalone/plain-client.ts';
+import { restoreGroup } from '../swarm/actions/backups.ts';
 import { emptyNodes } from '../swarm/actions/members.ts';
 import { admin } from '../swarm/admin.ts';
 import { Connection } from '../swarm/connection.ts';
@@ -319,3 +320,21 @@ t.test('a group that knows no holder of any slot confirms no command on all keys
     t.match(`${client.heard}`, /Hash slots 0-16383 are not served/, words[0]);
   }
 });
+
+t.test('an export from a restored group that is not linked yet counts as partial', (t) =>
+  story(t, { groups: [1, 1] }, async (run, [a, b]) => {
+    const machine = run.newMachine('admin');
+    await admin(run, ['backup', '--from', a.at, 'backup'], { machine });
+    a.group.isLost = true;
+    for (const node of [a, b]) node.crash('kill');
+    await restoreGroup(run, { machine });
+    const { status, text } = await admin(run, [
+      'export',
+      '--from',
+      run.fleet.all.at(-1).at,
+      'dump.rdb',
+    ]);
+    t.equal(status, 3);
+    t.match(text, `the file lacks the keys of group ${b.group.id}`);
+  }),
+);
