@@ -33,7 +33,7 @@ OTHER_BENCH = $(filter-out budget disk chart,$(basename $(notdir $(wildcard benc
 SMALL_BENCH := KEYS=20000 ROUNDS=1 TURNS=1 KILLS=1 TIME=5 DURATION=2 MEGABYTES=5 MB=5 CONSUMERS=100 CONNECTIONS=200 GROUPS='1 2'
 FUZZ := $(addprefix keyspace/json/,parse select regex encodings/load) commands/json/draft \
   resp/fuzz redis-files/import server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential \
-  $(addprefix search/query/,search parser scoring)
+  $(addprefix search/query/,search parser scoring patterns/patterns)
 SIMULATIONS := raft/random raft/witness slots/hand-over slots/commit/search $(addprefix sim/,swarm/clients/queues failover/seamless upgrades/divergence \
   bootstrap/first-starts witness/placement-runs groups/plain-clients)
 APPS := dist/test/system/applications/% dist/test/system/failover/%

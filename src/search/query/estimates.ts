@@ -7,11 +7,11 @@
 import { type Budget, FIND_STEPS, KEPT_BYTES, LOOK_STEPS, PUT_STEPS } from '../../budget/budget.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
 import type { Dictionary } from '../tables/dictionary.ts';
-import { fuzzySteps } from './fuzzy.ts';
-import { MAX_PATTERN_BYTES } from './patterns.ts';
+import { fuzzySteps } from './patterns/fuzzy.ts';
+import { MAX_PATTERN_BYTES } from './patterns/patterns.ts';
+import { Wildcards } from './patterns/wildcards.ts';
 import { type Filter, forEachPart, type TermPattern, type TextFilter } from './syntax.ts';
 import { meanRecordSteps, POSTING_STEPS, type TextTerms, WORD_STEPS } from './text-terms.ts';
-import { Wildcards } from './wildcards.ts';
 import { PART_STEPS } from './word-hits.ts';
 
 export class Estimates {

@@ -10,7 +10,7 @@ import type { Postings, Range } from '../tables/postings.ts';
 import type { Span } from '../tables/sorted-ids.ts';
 import { temporary, temporaryCopy } from '../tables/workspace.ts';
 import { Estimates } from './estimates.ts';
-import { fittingTerms } from './patterns.ts';
+import { fittingTerms } from './patterns/patterns.ts';
 import type { Filter, Intersection, Origin, TermPattern, TextFilter } from './syntax.ts';
 import { isOnlyText, isSameText, textsOf, withoutRepeatedWords } from './text-filters.ts';
 import {

@@ -84,7 +84,7 @@ export function scoreTree(root: Filter, { terms }: Statistics): ScoreNode | null
   return nodeOf(root);
 }
 
-/** Redis measures the spread of words in this order: intersections first, and then from the rarest part on. */
+/** Redis measures the spread of words in this order: intersections, and then from the rarest part on. */
 export function estimate(node: ScoreNode, documents: number): number {
   return node.kind === 'and' ? 0 : mostMatches(node, documents);
 }

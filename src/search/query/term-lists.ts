@@ -4,7 +4,7 @@ import type { SearchIndex } from '../contents/search-index.ts';
 import { retain } from '../tables/id-sets.ts';
 import { temporaryCopy } from '../tables/workspace.ts';
 import type { Matcher } from './matcher.ts';
-import { fittingTerms } from './patterns.ts';
+import { fittingTerms } from './patterns/patterns.ts';
 import type { TermFilter } from './score-tree.ts';
 import { exactly, type TermPattern } from './syntax.ts';
 

@@ -7,7 +7,7 @@ import { DocumentWords } from '../text/document-words.ts';
 import type { Occurrences } from '../text/posting-lists.ts';
 import { SHARED_BIT, type TextField, type TextIndex } from '../text/text-index.ts';
 import { STEM_MARK } from '../text/vocabulary.ts';
-import { fittingTerms } from './patterns.ts';
+import { fittingTerms } from './patterns/patterns.ts';
 import { isExact, type TextFilter } from './syntax.ts';
 
 /** Steps for a posting, for a word of a document's record, and for finding that record. */

@@ -1,7 +1,7 @@
 /** Finds the terms of a dictionary within a Levenshtein distance of a word. */
 
-import type { Budget } from '../../budget/budget.ts';
-import type { Dictionary } from '../tables/dictionary.ts';
+import type { Budget } from '../../../budget/budget.ts';
+import type { Dictionary } from '../../tables/dictionary.ts';
 import { characterCode, characterEnd } from './characters.ts';
 
 /** Sorts behind every text that begins like the one that it is appended to. */

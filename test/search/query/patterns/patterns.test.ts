@@ -1,13 +1,13 @@
 import { deepStrictEqual } from 'node:assert';
 import t from 'tap';
-import { Prng } from '../../../src/base/prng.ts';
-import { Budget } from '../../../src/budget/budget.ts';
-import { fittingTerms } from '../../../src/search/query/patterns.ts';
-import { exactly } from '../../../src/search/query/syntax.ts';
-import { Dictionary } from '../../../src/search/tables/dictionary.ts';
-import { utf8 } from '../../conformance/search/dataset.ts';
-import { SEED } from '../../support/seed.ts';
-import { pick } from '../model.ts';
+import { Prng } from '../../../../src/base/prng.ts';
+import { Budget } from '../../../../src/budget/budget.ts';
+import { fittingTerms } from '../../../../src/search/query/patterns/patterns.ts';
+import { exactly } from '../../../../src/search/query/syntax.ts';
+import { Dictionary } from '../../../../src/search/tables/dictionary.ts';
+import { utf8 } from '../../../conformance/search/dataset.ts';
+import { SEED } from '../../../support/seed.ts';
+import { pick } from '../../model.ts';
 
 function distance(a: string, b: string): number {
   if (a === '' || b === '') return a.length + b.length;

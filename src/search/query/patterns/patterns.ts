@@ -1,12 +1,12 @@
 /** Finds the terms of a dictionary that fit a pattern. */
 
-import type { Budget } from '../../budget/budget.ts';
-import { refuse } from '../errors.ts';
-import { NONE } from '../tables/column.ts';
-import type { Dictionary } from '../tables/dictionary.ts';
-import { retain } from '../tables/id-sets.ts';
+import type { Budget } from '../../../budget/budget.ts';
+import { refuse } from '../../errors.ts';
+import { NONE } from '../../tables/column.ts';
+import type { Dictionary } from '../../tables/dictionary.ts';
+import { retain } from '../../tables/id-sets.ts';
+import type { TermPattern } from '../syntax.ts';
 import { similarTerms } from './fuzzy.ts';
-import type { TermPattern } from './syntax.ts';
 import { Wildcards } from './wildcards.ts';
 
 /** The steps for comparing one character of a term with one of a pattern. */
