@@ -127,3 +127,32 @@ t.test('commands across groups keep their TTLs and timeouts', (t) =>
     SETTINGS,
   ),
 );
+
+t.test('a move keeps a TTL when elections have set the clock of its group back', (t) =>
+  story(
+    t,
+    { groups: [3, 1] },
+    async (run, nodes) => {
+      const [{ group }, other] = [nodes[0], nodes[3]];
+      const delay = (milliseconds: number) => {
+        for (const a of group.nodes)
+          for (const b of group.nodes.filter((one) => one !== a))
+            run.simulation.network.setExtraDelay(a.name, b.name, milliseconds);
+      };
+      await advance(run, HOUR);
+      // A successor has the time from a report, which was this long under way.
+      delay(70);
+      await run.sleep(6000);
+      await run.ask(group.leader, 'RAFT.TRANSFER_LEADER');
+      delay(0);
+      await run.sleep(300);
+      const { leader } = group;
+      t.ok(other.replica.clock.read() - leader.replica.clock.read() > 50);
+      const { start } = await run.ask(leader, 'SET', 'b', '1', 'PX', '1000');
+      t.equal((await run.ask(leader, 'RAFT.SLOTS', 'MOVE', other.group.id, '3300')).value, 'OK');
+      const { value, end } = await run.ask(other, 'PTTL', 'b');
+      t.ok(Math.abs(end - start + value - 1000) < 10, `${value} ms are left after ${end - start}`);
+    },
+    SETTINGS,
+  ),
+);

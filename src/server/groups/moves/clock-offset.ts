@@ -10,15 +10,9 @@ const MAX_AGE = 1000;
 
 /** How far the log's time of another group is ahead of this group's. All own times are of the log. */
 export class ClockOffset {
-  readonly #hasOneClock: boolean;
   #best: ClockBounds = { low: 0, high: 0, at: 0 };
   #tries = 0;
   #freshUntil: number = Number.NEGATIVE_INFINITY;
-
-  /** With `hasOneClock`, groups differ only until all have applied an advance of the time. */
-  constructor(hasOneClock: boolean) {
-    this.#hasOneClock = hasOneClock;
-  }
 
   isFresh(now: number): boolean {
     return now < this.#freshUntil;
@@ -26,10 +20,6 @@ export class ClockOffset {
 
   /** The other group has read `theirs` between `askedAt` and `now`. */
   observe(askedAt: number, theirs: number, now: number): void {
-    if (this.#hasOneClock) {
-      this.#freshUntil = Number.POSITIVE_INFINITY;
-      return;
-    }
     const measured = { low: theirs - now, high: theirs - askedAt, at: now };
     this.#best = narrowed(this.#tries++ === 0 ? undefined : this.#best, measured);
     const least = this.#best.high - this.#best.low;

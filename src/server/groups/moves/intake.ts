@@ -76,10 +76,16 @@ export class Intake {
       done(TOO_OLD_FOR_RULES);
     else if (leader.keyspace.level < FOURTH_LEVEL && needsFourthLevel(message.piece.placement))
       done(TOO_OLD_FOR_AUTOMATIC_RULES);
-    else if (message.asks === 'time') done(leader.clock.read());
+    else if (message.asks === 'time') done(this.#timeFor(leader, message));
     else if (message.asks !== 'decline') this.#admit(leader, message, keys, done);
     else if (leader.keyspace.level <= SECOND_LEVEL) done('lost');
     else this.#store.change({ kind: 'decline', slots: message.piece.slots }, done);
+  }
+
+  /** An advance that only one of the groups has applied so far is no difference of their clocks. */
+  #timeFor({ clock, keyspace }: Replica, { timeOffset = 0 }: PieceMessage): number {
+    const missing = this.#host.settings.enableAdvanceTime ? timeOffset - keyspace.timeOffset : 0;
+    return clock.read() + missing;
   }
 
   #admit(leader: Replica, message: PieceMessage, keys: Buffer, done: Done): void {

@@ -268,8 +268,7 @@ export class Moves {
     // A group that is recovered from old files has some terms again, but not their times.
     this.#attempts = Math.max(this.#attempts + 1, replica.clock.read());
     const { target } = batch;
-    if (this.#clock?.target !== target)
-      this.#clock = { target, offset: new ClockOffset(this.#host.settings.enableAdvanceTime) };
+    if (this.#clock?.target !== target) this.#clock = { target, offset: new ClockOffset() };
     const transfer: Transfer = new Transfer({
       ...batch,
       offset: this.#clock.offset,
