@@ -376,6 +376,8 @@ export interface LocalCommand extends CommandFacts {
   readonly kind: 'local';
   /** The database it selects for later commands in a transaction. */
   readonly selects?: (args: Args, databases: number) => number | ErrorReply;
+  /** Its `run` refuses it below its feature level, so it waits while a node does not know the level. */
+  readonly needsLevel?: true;
   run(context: LocalContext, args: Args): Reply | Deferred;
   /** Takes the place of `run` in a transaction, which can wait only for a `Postponed` reply. */
   readonly runQueued?: (context: LocalContext, args: Args) => Reply | Postponed;

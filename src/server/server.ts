@@ -260,7 +260,6 @@ export class Server
     this.statistics.connections++;
     this.world.meter?.addConnection('accepted');
     this.clients.add(connection);
-    if (!this.isReading) connection.pauseReading();
   }
 
   connectionOf(session: Session): Connection | undefined {
@@ -307,10 +306,6 @@ export class Server
     const turns = this.node.replica?.turns;
     turns?.noteInput(session.id, session.pending);
     return turns?.hasLoneClient === true ? turns : null;
-  }
-
-  get isReading(): boolean {
-    return !this.#shutdown.isDraining;
   }
 
   get isOpen(): boolean {

@@ -13,6 +13,7 @@ import { IMPORT_KEYS, NOT_IMPORTING, SCAN_SLOTS } from './entries.ts';
 const shardGroup = raftCommand({
   name: 'raft.shardgroup',
   level: 2,
+  needsLevel: true,
   summary: "Shows this group's slots and nodes, or tells it of other groups, as in RedisRaft.",
   complexity: 'O(N) with N slots',
   syntax: '<GET | ADD group | REPLACE count group [group ...] | LINK host:port>',
@@ -26,6 +27,7 @@ const shardGroup = raftCommand({
 const scan = raftCommand({
   name: 'raft.scan',
   level: 2,
+  needsLevel: true,
   summary: 'Iterates over the keys of some slots, and returns each with its slot.',
   complexity: 'O(N) with N as in raft.scan-size',
   syntax: 'cursor slots',
@@ -48,6 +50,7 @@ const scan = raftCommand({
 const importKeys = raftCommand({
   name: 'raft.import',
   level: 2,
+  needsLevel: true,
   flags: ['admin', 'noscript', 'loading', 'stale', 'module', 'skip_monitor'],
   summary: 'Stores keys that another group migrates into an importing slot.',
   complexity: 'O(N) with N bytes of the values',

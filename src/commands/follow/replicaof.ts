@@ -97,6 +97,7 @@ export const replicaof: LocalCommand = {
   flags: ['admin', 'noscript', 'stale', 'no_async_loading'],
   group: 'server',
   level: 2,
+  needsLevel: true,
   since: '5.0.0',
   summary: 'Makes the cluster a read-only copy of a Redis or Valkey server, or ends that.',
   complexity: 'O(1)',

@@ -25,6 +25,7 @@ const NEEDS_LEVEL_4: ErrorReply = new ErrorReply(
 export const raftLoad: LocalCommand = raftCommand({
   name: 'raft.load',
   level: 2,
+  needsLevel: true,
   since: '0.2.0',
   flags: ['admin', 'noscript', 'no_multi', 'loading', 'stale', 'module'],
   summary: 'Replaces the dataset with the records of an RDB file; used by balsa-admin import.',

@@ -8,7 +8,7 @@ const GROUP: CommandGroup = 'raft';
  * checks is part of the interface, and know best in which states of the node they can be served.
  */
 export function raftCommand(
-  command: Pick<LocalCommand, 'name' | 'summary' | 'syntax' | 'run' | 'level'> & {
+  command: Pick<LocalCommand, 'name' | 'summary' | 'syntax' | 'run' | 'level' | 'needsLevel'> & {
     readonly flags?: readonly CommandFlag[];
     readonly complexity?: string;
     readonly since?: string;

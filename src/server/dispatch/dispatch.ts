@@ -158,13 +158,11 @@ export class Dispatcher {
     else this.#refused(session, wait?.error ?? error);
   }
 
-  #waitOfLocal(session: Session, command: LocalCommand): Wait | null {
+  #waitOfLocal(session: Session, command: LocalCommand, args: Args): Wait | null {
     const { node, held, catchUp } = this.#host;
-    // A local command that writes needs the cluster's feature level, which a starting node does not know.
-    const needsLevel = isAbove(command, node.level) && command.flags.includes('write');
     return (
-      (needsLevel ? held.forLevel() : null) ??
-      (this.pause.isOn ? this.pause.waitFor(session.transport, command) : null) ??
+      (isAbove(command, node.level) ? held.forLevelOf(command) : null) ??
+      (this.pause.isOn ? this.pause.waitFor(session, command, args) : null) ??
       (session.pending > 0 && awaitsEarlier(command) ? EARLIER_COMMANDS : null) ??
       (session.isStandalone ? catchUp.waitFor(session, command) : null)
     );
@@ -197,7 +195,7 @@ export class Dispatcher {
   }
 
   #local(session: Session, command: LocalCommand, args: Args): void {
-    const wait = this.#waitOfLocal(session, command);
+    const wait = this.#waitOfLocal(session, command, args);
     if (this.#holds(session, args, wait)) return;
     if (wait?.error !== undefined) {
       session.reply(wait.error);
@@ -311,7 +309,7 @@ export class Dispatcher {
         return true;
       }
     }
-    return this.#holds(session, sent, this.pause.waitFor(transport, command));
+    return this.#holds(session, sent, this.pause.waitFor(session, command, args));
   }
 
   #wait(session: Session, task: Task, wait: Wait): void {

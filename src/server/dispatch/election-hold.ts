@@ -1,4 +1,5 @@
 import { NO_NODE } from '../../base/ids.ts';
+import type { LocalCommand } from '../../commands/command.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { LOADING, NO_LEADER } from '../errors.ts';
 import { holdHasEnded } from '../node/hold-time.ts';
@@ -56,6 +57,12 @@ export class ElectionHold {
     const { replica } = this.#host.node;
     if (replica === null || !replica.levels.isBehind(replica.applied)) return null;
     return this.forLeader(replica.leader === NO_NODE ? NO_LEADER : LOADING);
+  }
+
+  /** The same for a local command that is above this node's level. Most of those run at any level. */
+  forLevelOf({ flags, needsLevel }: LocalCommand): Wait | null {
+    if (needsLevel !== true) return flags.includes('write') ? this.forLevel() : null;
+    return this.#host.node.isLevelBehind ? this.forLeader(LOADING) : null;
   }
 
   /** For a command that arrives between a change of leadership and the end of its turn. */

@@ -5,14 +5,17 @@ import type { LocalPause } from '../../commands/local.ts';
 import { setSettings } from '../../commands/policy/settings.ts';
 import { setPolicy } from '../../commands/policy/stored.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
+import type { Args } from '../../resp/args.ts';
 import type { AdmissionStatus } from '../../status/types.ts';
 import type { Timer, World } from '../../world/world.ts';
-import type { Transport } from '../session/session.ts';
-import type { Wait } from '../session/wait.ts';
+import type { Session, Transport } from '../session/session.ts';
+import { lastWait, type Wait } from '../session/wait.ts';
 
 /** Timers cannot wait longer: 24 days. */
 const MAX_MILLISECONDS: number = 2 ** 31 - 1;
 const NEVER_HELD: readonly CommandFlag[] = ['admin', 'no_auth'];
+/** The sub-commands of RAFT.SLOTS with which a node of another group opens its link. */
+const OPEN_LINK: readonly string[] = ['CALLER', 'STATE', 'PROXY'];
 
 /**
  * CLIENT PAUSE: commands wait, those of other nodes' clients too if this one leads. Logins and commands
@@ -27,6 +30,7 @@ export class Pause implements LocalPause {
   #holdsReads = false;
   #holdsProxied = false;
   #isSparing = false;
+  #isStopping = false;
 
   constructor(world: Pick<World, 'timers' | 'clock'>, release: () => void) {
     this.#release = release;
@@ -74,8 +78,14 @@ export class Pause implements LocalPause {
     if (milliseconds === 0) this.#release();
   }
 
+  /** Holds the new commands of this node's own clients, so that it can answer the others and stop. */
+  holdForStop(isOn: boolean): void {
+    this.#isStopping = isOn;
+    this.#release();
+  }
+
   get isOn(): boolean {
-    return this.#timer !== null || this.#drainTimer !== null;
+    return this.#timer !== null || this.#drainTimer !== null || this.#isStopping;
   }
 
   get status(): AdmissionStatus['pause'] {
@@ -88,11 +98,23 @@ export class Pause implements LocalPause {
     return holder.kind !== 'proxy' || this.#holdsProxied;
   }
 
-  waitFor(holder: Transport, command: DataCommand | LocalCommand): Wait | null {
+  waitFor(session: Session, command: DataCommand | LocalCommand, args: Args): Wait | null {
+    const holder = session.transport;
     const mayDrain = holder.kind === 'socket' && command.kind !== 'local';
     const isOver = (): boolean =>
       !(mayDrain && this.#drainTimer !== null) && !this.stops(holder, command);
-    return isOver() ? null : { kind: 'wait', reason: 'pause', isOver };
+    if (!isOver()) return { kind: 'wait', reason: 'pause', isOver };
+    return this.#isStopping && holder.kind === 'socket' && !passesStop(command, args)
+      ? this.#waitOfStop(session)
+      : null;
+  }
+
+  /** A command that has waited for something else was accepted before the stop began. */
+  #waitOfStop(session: Session): Wait | null {
+    // A client that has closed cannot send its commands to another node, so they run here.
+    const isOver = (): boolean => !this.#isStopping || session.hasHungUp;
+    const isAccepted = (lastWait(session)?.reason ?? 'pause') !== 'pause';
+    return isAccepted || isOver() ? null : { kind: 'wait', reason: 'pause', isOver };
   }
 
   #concerns(command: DataCommand | LocalCommand): boolean {
@@ -113,4 +135,13 @@ export class Pause implements LocalPause {
 function isHeldAsWrite(command: DataCommand): boolean {
   if (command.name.startsWith('script|')) return false;
   return command.kind === 'write' || publishes(command) || command.name === 'pfcount';
+}
+
+/**
+ * The commands that a stopping node still has to answer may depend on other nodes, so those must be able to
+ * connect. An operator may also abort the stop, or cut it short.
+ */
+function passesStop({ name, flags }: DataCommand | LocalCommand, args: Args): boolean {
+  if (name === 'raft.slots') return args.count > 1 && OPEN_LINK.some((word) => args.is(1, word));
+  return flags.includes('no_auth') || name === 'client|capa' || name === 'shutdown';
 }

@@ -29,7 +29,7 @@ export class WaitingList {
     index: new Set(),
     /** It writes, and the log, eviction or indexing cannot keep up (`write-backpressure.ts`). */
     backpressure: new Set(),
-    /** CLIENT PAUSE is on, or this node is about to be removed (`pause.ts`). */
+    /** CLIENT PAUSE is on, or this node is about to be removed or to stop (`pause.ts`). */
     pause: new Set(),
     /** This follower has answered writes that it has not applied, and that would show (`catch-up.ts`). */
     'catch-up': new Set(),

@@ -23,6 +23,7 @@ export interface Asker {
 }
 
 interface ShutdownHost extends Shared {
+  readonly dispatcher: { readonly pause: { holdForStop(isOn: boolean): void } };
   readonly replication: { readonly replicas: Replicas };
   readonly status: { readonly leaderReturn: { successor(replica: Replica): NodeId } };
   /** Clients' commands that may still get a reply. */
@@ -61,12 +62,6 @@ export class Shutdown {
 
   get isUnderWay(): boolean {
     return this.#state !== 'running';
-  }
-
-  /** Only commands already accepted are answered. */
-  get isDraining(): boolean {
-    if (this.#drainTimer === null) return false;
-    return this.#server.node.replica?.isLeader === true || this.#server.now() >= this.#farewell;
   }
 
   /** The session waits for this shutdown, and nothing behind SHUTDOWN is answered. */
@@ -135,7 +130,7 @@ export class Shutdown {
       if (this.#farewell === 0) this.#farewell = this.#server.now() + FAREWELL;
       this.#drain();
     } else if (mayHandOver(replica) && !this.#hasHandedOver) {
-      // It was elected while it waited for replies. A leader that reads no commands would stall its group.
+      // It was elected while it waited for replies. A leader that takes no commands would stall its group.
       this.#successorWait?.cancel();
       this.#successorWait = this.#server.world.timers.after(FIRST_ANSWERS, () => {
         if (!replica.isLeader) return;
@@ -149,7 +144,7 @@ export class Shutdown {
     this.#farewell = 0;
     this.#drainTimer?.cancel();
     this.#drainTimer = null;
-    for (const connection of [...this.#server.clients.all()]) connection.proceed();
+    this.#server.dispatcher.pause.holdForStop(false);
   }
 
   /**
@@ -158,8 +153,12 @@ export class Shutdown {
    */
   #drain(): void {
     if (this.#state !== 'handing-over' || this.#drainTimer !== null) return;
-    const { clients, world, unanswered, node } = this.#server;
+    const { dispatcher, world, node } = this.#server;
     const isOver = this.#server.now() >= this.#farewell;
+    dispatcher.pause.holdForStop(isOver || node.replica?.isLeader === true);
+    // A command that this has released may have aborted the shutdown.
+    if (this.#state !== 'handing-over') return;
+    const { unanswered } = this.#server;
     const isDrained = isOver && this.#endWaits() && unanswered === 0;
     if (isDrained && !this.#awaitsReplicas() && !node.replica?.storage.isOnlyCopy) {
       this.finish(false);
@@ -169,8 +168,6 @@ export class Shutdown {
       this.#drainTimer = null;
       this.#drain();
     });
-    if (!this.isDraining) return;
-    for (const connection of clients.all()) connection.pauseReading();
   }
 
   /**

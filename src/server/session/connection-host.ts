@@ -31,8 +31,6 @@ export interface HostOf<Connection> {
     loggedOut(connection: Connection): void;
     activate(connection: Connection): void;
   };
-  /** False: no client is read now; `proceed` is called when that ends. */
-  readonly isReading: boolean;
   /** The client has sent something. Returns the turns if it is the only active one. */
   noteInput(session: Session): { beginUrgent(): void; endUrgent(): void } | null;
   readonly statistics: { netInput: number; netOutput: number };

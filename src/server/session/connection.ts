@@ -301,7 +301,7 @@ export class Connection implements Transport, SocketEvents {
       // If it finds what it wants at once, later commands run as well, as in Redis.
       this.#waits = true;
       this.#host.endBlocked(session);
-    } else if (session.waiter?.wait.reason === 'pause') {
+    } else if (session.waiter?.wait.reason === 'pause' && !session.waiter.wait.isOver?.()) {
       // As in Redis, the command of a client that has given up during a pause does not run afterwards.
       this.#held = null;
       session.closeAfterReply();
@@ -342,9 +342,7 @@ export class Connection implements Transport, SocketEvents {
   /** Processes further commands, if nothing prevents it any more. */
   proceed(): void {
     if (!this.#waits || this.#held !== null || this.#closed) return;
-    if (this.role === 'dismissed') return;
-    // A client that has closed cannot send its commands to another node, so a stopping one runs them.
-    if (!(this.#host.isReading || this.#inputEnded) || this.#isFull()) return;
+    if (this.role === 'dismissed' || this.#isFull()) return;
     this.#waits = false;
     this.#process();
   }
@@ -357,11 +355,6 @@ export class Connection implements Transport, SocketEvents {
     this.#held = null;
     this.#waits = true;
     this.role = 'dismissed';
-  }
-
-  /** No further commands until {@link proceed}. */
-  pauseReading(): void {
-    this.#waits = true;
   }
 
   /** From now on all bytes, including those already received, go to `to`. */

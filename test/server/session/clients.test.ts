@@ -33,7 +33,6 @@ class Host implements ConnectionHost {
     clientQueryBufferLimit: 1000,
     clientOutputBufferLimit: { normal: NO_LIMIT, replica: NO_LIMIT, pubsub: NO_LIMIT },
   };
-  readonly isReading = true;
   readonly statistics = { netInput: 0, netOutput: 0 };
   readonly isOpen: boolean;
   #nextId = 1;
