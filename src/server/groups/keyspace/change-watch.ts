@@ -1,3 +1,4 @@
+import { SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { FRAME_PROXY_EVENT, FRAME_SUBSCRIBERS, type Frame } from '../../../replica/links/frame.ts';
 import { readNumbers } from '../../../replica/links/packed-numbers.ts';
 import { readSubscribers } from '../../../replica/links/published.ts';
@@ -128,7 +129,10 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   get #others(): string[] {
     const { view, isApart } = this.#store;
     if (view === null || isApart || this.#host.node.replica === null) return [];
-    if (!this.#hasStandalonePort && this.#carried() !== 'all') return [];
+    const ports = this.#carried();
+    if (!this.#hasStandalonePort && ports !== 'all') return [];
+    // A new group may deliver no messages until it has the cluster's users. Then it fetches them.
+    if (ports === 'none' && this.#host.node.level > SECOND_LEVEL) return [];
     return otherGroups(view.state).map(({ id }) => id);
   }
 
