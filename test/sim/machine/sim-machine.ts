@@ -204,9 +204,10 @@ export class SimMachine implements NetworkHost {
     if (this.#process !== null) this.#process.slowness = factor;
   }
 
-  /** Keeps the process busy with one task for this long. Its second thread is not affected. */
+  /** Keeps the process busy with one task for this long, however slow it is. Its second thread goes on. */
   keepBusy(milliseconds: number): void {
-    this.#process?.tell('call', 'busy', () => this.#process?.consume(milliseconds));
+    const process = this.#process;
+    process?.tell('call', 'busy', () => process.consume(milliseconds / process.slowness));
   }
 
   /** The code that is running now takes this long. */

@@ -11,6 +11,8 @@ function wipe(run: Run, node: Node): void {
   run.say(`${node.name} loses its disk`);
   if (node.machine.running) node.crash('power');
   node.machine.disk.erase();
+  // It may be another cluster's before the next poll, and the checks do not look at those.
+  run.availability.poll();
 }
 
 async function comeBack(run: Run, node: Node, milliseconds: number): Promise<void> {
