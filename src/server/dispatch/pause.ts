@@ -30,7 +30,8 @@ export class Pause implements LocalPause {
   #holdsReads = false;
   #holdsProxied = false;
   #isSparing = false;
-  #isStopping = false;
+  /** The clients that were connected when this node began to hold commands for its stop; null: it does not. */
+  #beforeStop: ReadonlySet<Session> | null = null;
 
   constructor(world: Pick<World, 'timers' | 'clock'>, release: () => void) {
     this.#release = release;
@@ -79,13 +80,18 @@ export class Pause implements LocalPause {
   }
 
   /** Holds the new commands of this node's own clients, so that it can answer the others and stop. */
-  holdForStop(isOn: boolean): void {
-    this.#isStopping = isOn;
+  holdForStop(connected: Iterable<{ readonly session: Session }>): void {
+    this.#beforeStop ??= new Set(Array.from(connected, ({ session }) => session));
+    this.#release();
+  }
+
+  endHoldForStop(): void {
+    this.#beforeStop = null;
     this.#release();
   }
 
   get isOn(): boolean {
-    return this.#timer !== null || this.#drainTimer !== null || this.#isStopping;
+    return this.#timer !== null || this.#drainTimer !== null || this.#beforeStop !== null;
   }
 
   get status(): AdmissionStatus['pause'] {
@@ -104,15 +110,17 @@ export class Pause implements LocalPause {
     const isOver = (): boolean =>
       !(mayDrain && this.#drainTimer !== null) && !this.stops(holder, command);
     if (!isOver()) return { kind: 'wait', reason: 'pause', isOver };
-    return this.#isStopping && holder.kind === 'socket' && !passesStop(command, args)
+    return this.#beforeStop !== null && holder.kind === 'socket' && !passesStop(command, args)
       ? this.#waitOfStop(session)
       : null;
   }
 
   /** A command that has waited for something else was accepted before the stop began. */
   #waitOfStop(session: Session): Wait | null {
-    // A client that has closed cannot send its commands to another node, so they run here.
-    const isOver = (): boolean => !this.#isStopping || session.hasHungUp;
+    // A client that has closed cannot send its commands to another node, so they run here. That cannot hold
+    // for those that connect meanwhile, or the stop would never end.
+    const isOver = (): boolean =>
+      this.#beforeStop === null || (session.hasHungUp && this.#beforeStop.has(session));
     const isAccepted = (lastWait(session)?.reason ?? 'pause') !== 'pause';
     return isAccepted || isOver() ? null : { kind: 'wait', reason: 'pause', isOver };
   }
@@ -139,9 +147,13 @@ function isHeldAsWrite(command: DataCommand): boolean {
 
 /**
  * The commands that a stopping node still has to answer may depend on other nodes, so those must be able to
- * connect. An operator may also abort the stop, or cut it short.
+ * connect. An operator may too, to look around and to abort the stop or cut it short.
  */
-function passesStop({ name, flags }: DataCommand | LocalCommand, args: Args): boolean {
+function passesStop(command: DataCommand | LocalCommand, args: Args): boolean {
+  const { kind, name, group, flags } = command;
+  if (kind !== 'local') return false;
   if (name === 'raft.slots') return args.count > 1 && OPEN_LINK.some((word) => args.is(1, word));
-  return flags.includes('no_auth') || name === 'client|capa' || name === 'shutdown';
+  if (flags.includes('no_auth') || name === 'shutdown') return true;
+  const beginsWork = flags.includes('admin') || flags.includes('write') || name.startsWith('wait');
+  return !beginsWork && (group === 'connection' || group === 'server');
 }

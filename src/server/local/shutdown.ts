@@ -2,6 +2,7 @@ import { NO_NODE, type NodeId } from '../../base/ids.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
+import type { Pause } from '../dispatch/pause.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Replicas } from '../replication/feed/replicas.ts';
 import type { Session } from '../session/session.ts';
@@ -23,7 +24,7 @@ export interface Asker {
 }
 
 interface ShutdownHost extends Shared {
-  readonly dispatcher: { readonly pause: { holdForStop(isOn: boolean): void } };
+  readonly dispatcher: { readonly pause: Pick<Pause, 'holdForStop' | 'endHoldForStop'> };
   readonly replication: { readonly replicas: Replicas };
   readonly status: { readonly leaderReturn: { successor(replica: Replica): NodeId } };
   /** Clients' commands that may still get a reply. */
@@ -144,7 +145,7 @@ export class Shutdown {
     this.#farewell = 0;
     this.#drainTimer?.cancel();
     this.#drainTimer = null;
-    this.#server.dispatcher.pause.holdForStop(false);
+    this.#server.dispatcher.pause.endHoldForStop();
   }
 
   /**
@@ -153,9 +154,10 @@ export class Shutdown {
    */
   #drain(): void {
     if (this.#state !== 'handing-over' || this.#drainTimer !== null) return;
-    const { dispatcher, world, node } = this.#server;
+    const { clients, dispatcher, world, node } = this.#server;
     const isOver = this.#server.now() >= this.#farewell;
-    dispatcher.pause.holdForStop(isOver || node.replica?.isLeader === true);
+    if (isOver || node.replica?.isLeader === true) dispatcher.pause.holdForStop(clients.all());
+    else dispatcher.pause.endHoldForStop();
     // A command that this has released may have aborted the shutdown.
     if (this.#state !== 'handing-over') return;
     const { unanswered } = this.#server;

@@ -33,7 +33,12 @@ t.test('it holds new commands, and runs them if the shutdown is aborted', async 
   late.send('PING');
   s.pass(500);
   t.same(late.heard, []);
-  t.equal(connect(stopping, 6379).call('SHUTDOWN', 'ABORT'), 'OK');
+  const operator = connect(stopping, 6379);
+  // Client libraries and redis-cli begin with such commands.
+  t.equal(operator.call('CLIENT', 'SETINFO', 'LIB-NAME', 'node-redis'), 'OK');
+  t.ok(Array.isArray(operator.call('COMMAND', 'DOCS', 'GET')));
+  t.match(operator.call('INFO', 'server'), /redis_version/);
+  t.equal(operator.call('SHUTDOWN', 'ABORT'), 'OK');
   s.pass(100);
   t.same(late.heard, [1, 'PONG']);
 });
@@ -43,4 +48,13 @@ t.test('SHUTDOWN NOW ends its wait', async (t) => {
   connect(stopping, 6379).send('SHUTDOWN', 'NOW');
   s.pass(100);
   t.notOk(stopping.machine.running);
+});
+
+t.test('clients that connect meanwhile, write and close do not prolong it', async (t) => {
+  const { s, connect, stopping } = draining();
+  const late = connect(stopping);
+  late.send('INCR', 'c');
+  late.halfClose();
+  s.pass(200);
+  t.same([late.heard, late.isClosed], [[], true]);
 });
