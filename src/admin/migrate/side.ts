@@ -30,7 +30,12 @@ export class Side {
   }
 
   static async open(login: Login, address: Address): Promise<Side> {
-    const { groups, routing } = await readLayout(login, address, false);
+    const { groups, routing, unlisted } = await readLayout(login, address, false);
+    if (unlisted !== undefined)
+      throw new AdminError(
+        `cannot compare the keys of group ${unlisted}, for which ${addressText(address)} has no address. ` +
+          'Link the groups with CLUSTER MEET',
+      );
     const side = new Side(addressText(address), routing);
     try {
       for (const nodes of groups) side.#connections.push(await connectToLeader(login, nodes));

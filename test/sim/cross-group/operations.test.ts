@@ -321,20 +321,21 @@ t.test('a group that knows no holder of any slot confirms no command on all keys
   }
 });
 
-t.test('an export from a restored group that is not linked yet counts as partial', (t) =>
+t.test('tools do not take a restored group that is not linked yet for the whole', (t) =>
   story(t, { groups: [1, 1] }, async (run, [a, b]) => {
     const machine = run.newMachine('admin');
     await admin(run, ['backup', '--from', a.at, 'backup'], { machine });
     a.group.isLost = true;
     for (const node of [a, b]) node.crash('kill');
     await restoreGroup(run, { machine });
-    const { status, text } = await admin(run, [
-      'export',
-      '--from',
-      run.fleet.all.at(-1).at,
-      'dump.rdb',
-    ]);
-    t.equal(status, 3);
-    t.match(text, `the file lacks the keys of group ${b.group.id}`);
+    const { at } = run.fleet.all.at(-1);
+    t.match(await admin(run, ['export', '--from', at, 'dump.rdb']), {
+      status: 3,
+      text: `the file lacks the keys of group ${b.group.id}`,
+    });
+    t.match(await admin(run, ['compare', at, at]), {
+      status: 1,
+      text: `cannot compare the keys of group ${b.group.id}`,
+    });
   }),
 );
