@@ -36,7 +36,7 @@ const ftSearch: DataCommand = levelledCommand({
   summary: 'Returns the documents of an index that match a query.',
   complexity: 'O(log N + M) for N documents, of which M match the most selective condition',
   syntax:
-    'index query [NOCONTENT] [VERBATIM] [WITHSCORES] [RETURN count field [field ...]] [HIGHLIGHT] [SCORER scorer] [SORTBY field [ASC | DESC]] [LIMIT offset count] [PARAMS count name value [name value ...]] [DIALECT dialect]',
+    'index query [NOCONTENT] [VERBATIM] [NOSTOPWORDS] [WITHSCORES] [WITHSORTKEYS] [FILTER field min max] [GEOFILTER field longitude latitude radius unit] [INKEYS count key [key ...]] [INFIELDS count field [field ...]] [RETURN count field [field ...]] [HIGHLIGHT [FIELDS count field [field ...]] [TAGS open close]] [SLOP slop] [INORDER] [LANGUAGE language] [SCORER scorer] [SORTBY field [ASC | DESC]] [LIMIT offset count] [TIMEOUT milliseconds] [PARAMS count name value [name value ...]] [DIALECT dialect]',
   read: (words, level) => indexRead('ft.search', words, level),
 });
 
