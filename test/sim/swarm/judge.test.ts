@@ -72,6 +72,34 @@ t.test("a group's lack of memory excuses refusals only for its own keys", (t) =>
   ),
 );
 
+for (const [count, size, isExcused] of [
+  ['1', '300', true],
+  ['1', '2mb', false],
+  ['512', '300', false],
+]) {
+  t.test(`a window of ${count} × ${size} excuses ${isExcused ? 'a' : 'no'} late write`, (t) =>
+    story(
+      t,
+      { groups: [2] },
+      async (run, [leader, follower]) => {
+        const { network } = run.simulation;
+        await run.sleep(7000);
+        network.setLatency(leader.name, follower.name, {
+          ...network.options.latency,
+          minimum: 200,
+        });
+        run.availability.delay(follower);
+        const write = () => run.ask(leader, 'SET', 'a', 'x'.repeat(200));
+        await Promise.all(Array.from({ length: 25 }, write));
+        t.equal(accepts(run, leader, 'a', { reply: 1, took: 6000 }), isExcused);
+        await run.sleep(7000);
+        t.notOk(accepts(run, leader, 'a', { reply: 1, took: 6000 }), 'without a backlog');
+      },
+      { 'raft.append-req-max-count': count, 'raft.append-req-max-size': size },
+    ),
+  );
+}
+
 t.test('a random command may get only errors about its arguments or values', async (t) => {
   t.ok(isErrorOfCommand('ERR no such key', [['RENAME', 'a', 'b']], 0));
   t.notOk(isErrorOfCommand('ERR no such key', [['GET', 'a']], 0));

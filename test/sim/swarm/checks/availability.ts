@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Replica } from '../../../../src/replica/replica.ts';
+import { raftOptions } from '../../../../src/replica/replica-setup.ts';
 import type { Group, Node } from '../fleet.ts';
 import { Periods, POLL } from '../periods.ts';
 import type { Run } from '../run.ts';
@@ -74,6 +75,15 @@ export class Availability {
   delayedTime(groups: readonly Group[], { node, start, end }: Span): number {
     return this.#down.time(
       groups.map((group) => `distant ${pathOf(node, group)}`),
+      start,
+      end,
+    );
+  }
+
+  /** For how many ms of the span one of the groups committed as fast as a lowered window lets it. */
+  throttledTime(groups: readonly Group[], { start, end }: Span): number {
+    return this.#down.time(
+      groups.map(({ clusterId }) => `window of ${clusterId}`),
       start,
       end,
     );
@@ -210,6 +220,8 @@ export class Availability {
         nodes.filter((node) => this.#works(node) && !some.includes(node)),
       ).leader === undefined;
     const [isSlow, isDistant] = [needs(this.#slow), needs(this.#distant)];
+    const isThrottled = isDistant && this.#distant.some((node) => outrunsWindow(leader, node));
+    this.#down.observe(`window of ${group.clusterId}`, isThrottled);
     const targets = leader === undefined ? candidates : [leader];
     for (const node of nodes) {
       const path = pathOf(node, group);
@@ -243,6 +255,19 @@ export class Availability {
 function cannotStoreSlotMap({ replica, group }: Node): boolean {
   if (!replica?.snapshots.bound.excused.includes(replica.self)) return false;
   return !isDeepStrictEqual(replica.keyspace.slots?.state, group?.slots?.state);
+}
+
+/** The leader has as many appends in flight as the scenario allows, and the next one cannot take the rest. */
+function outrunsWindow(leader: Node | undefined, follower: Node): boolean {
+  const count = leader?.settings['raft.append-req-max-count'];
+  if (count === undefined) return false;
+  const { raft, store, clusterId } = leader.replica;
+  const member = follower.members.find((one) => one.clusterId === clusterId);
+  const progress = [...raft.progress()].find(({ id }) => id === member?.self);
+  if (progress === undefined || progress.inflightCount < Number(count)) return false;
+  const { maxAppendBytes } = raftOptions(leader.server.settings);
+  const isStored = progress.next >= raft.firstIndex && progress.next <= raft.last;
+  return isStored && store.reach(progress.next, maxAppendBytes).last < raft.last;
 }
 
 function isSound({ space, storage, snapshots }: Replica): boolean {

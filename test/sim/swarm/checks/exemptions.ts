@@ -228,6 +228,17 @@ export const EXEMPTIONS: readonly Exemption[] = [
     errors: /^NOREPLICAS /,
     applies: (trial) => trial.held('min-replicas'),
   },
+  {
+    name: 'small window over a slow link',
+    reason:
+      'A follower gets at most `raft.append-req-max-count` appends of `raft.append-req-max-size` in a round trip.',
+    errors: /^(LATE|NO-REPLY timeout)/,
+    applies: (trial) => {
+      const throttled = trial.run.availability.throttledTime(trial.needed.groups, trial);
+      const isExplained = trial.end - trial.start <= trial.allowedTime + throttled;
+      return trial.needsLog && throttled > 0 && isExplained;
+    },
+  },
 
   // Limits.
   {
