@@ -88,6 +88,10 @@ export interface PartHead extends Terms {
   readonly isRead?: boolean;
   /** Its steps are those of pipelines: see `batch.ts`. Level 3 ignores this as well. */
   readonly isBatch?: boolean;
+  /** Milliseconds that a distant coordinator's calls take. Only a leader's queue for locks uses it. */
+  readonly roundTrip?: number;
+  /** Milliseconds for which its command has been under way, if that is long. It has the same use. */
+  readonly age?: number;
 }
 
 const CALLS = ['prepare', 'decide', 'read'] as const;
@@ -106,13 +110,16 @@ export function encodeHead(head: PartHead, terms: Omit<Terms, 'isShared'>): stri
     (head.isTimed ? IS_TIMED : 0) |
     (head.isRead ? IS_READ : 0) |
     (head.isBatch ? IS_BATCH : 0);
-  return JSON.stringify([flags, id, timeout ?? since, home ?? writers, terms]);
+  const fields = [flags, id, timeout ?? since, home ?? writers, terms];
+  const { roundTrip = 0, age = 0 } = head;
+  if (roundTrip + age > 0) fields.push(roundTrip, age);
+  return JSON.stringify(fields);
 }
 
 /** Null: it is malformed. */
 export function decodeHead(json: string): PartHead | null {
   try {
-    const [flags, id, number, groups, terms] = JSON.parse(json);
+    const [flags, id, number, groups, terms, roundTrip, age] = JSON.parse(json);
     const call = CALLS[flags & 3];
     const isPrepare = call === 'prepare';
     if (call === undefined || !isText(id) || !isCount(number ?? 0) || !areTerms(terms)) return null;
@@ -127,6 +134,8 @@ export function decodeHead(json: string): PartHead | null {
       isTimed: (flags & IS_TIMED) !== 0,
       isRead: (flags & IS_READ) !== 0,
       isBatch: (flags & IS_BATCH) !== 0,
+      roundTrip: isCount(roundTrip) ? roundTrip : 0,
+      age: isCount(age) ? age : 0,
       protocol: (flags & IS_RESP3) === 0 ? 2 : 3,
       timeout: isPrepare ? (number ?? 0) : undefined,
       since: isPrepare ? undefined : (number ?? undefined),

@@ -28,6 +28,8 @@ import { type GroupAnswer, type GroupPart, OWN_READ, type Steps, type Word } fro
 
 /** The share of a group's room for decisions that may wait at this node to be forgotten in one entry. */
 const FORGOTTEN_SHARE = 0.01;
+/** Milliseconds. A part of a younger command does not name its age, which keeps its entry short. */
+const LEAST_AGE = 20;
 const SENT: GroupAnswer = { status: 'ok', replies: [] };
 
 export const LEVEL_TOO_LOW: ErrorReply = new ErrorReply(
@@ -39,6 +41,14 @@ export const LEVEL_TOO_LOW: ErrorReply = new ErrorReply(
 export type Principal = PendingReply | 'node' | 'recovery';
 
 type PartCall = Extract<Call<GroupPart>, { part: GroupPart }>;
+type Sending = Required<Pick<PartHead, 'protocol' | 'isChained' | 'isTimed' | 'roundTrip' | 'age'>>;
+
+interface SendOptions {
+  /** The session of earlier calls that this one must follow, and run only if they have. */
+  readonly chain?: OwnSession;
+  /** When its command began, which gives it its place among those that wait for locks. */
+  readonly startedAt?: number;
+}
 
 /** Sends the calls of the commit protocol to the leaders of the groups. */
 export class Caller {
@@ -63,14 +73,19 @@ export class Caller {
     });
   }
 
-  run<Result>(flow: Steps<Result>, principal: Principal, done: (result: Result) => void): void {
+  run<Result>(
+    flow: Steps<Result>,
+    principal: Principal,
+    done: (result: Result) => void,
+    startedAt: number = this.#host.now(),
+  ): void {
     const step = (answers: readonly GroupAnswer[]): void => {
       const next = flow.next(answers);
       if (next.done) done(next.value);
       else
         fanOut<Call<GroupPart>, GroupAnswer>(
           next.value,
-          (call, answer) => this.#sendStep(call, principal, answer),
+          (call, answer) => this.#sendStep(call, principal, answer, startedAt),
           (results) => step([...results.values()]),
         );
     };
@@ -81,10 +96,11 @@ export class Caller {
     call: Call<GroupPart>,
     principal: Principal,
     done: (answer: GroupAnswer) => void,
+    startedAt: number,
   ): void {
     const timeout = call.kind === 'read' ? call.part.answerTimeout : undefined;
     if (timeout === undefined) {
-      this.send(call, principal, done);
+      this.send(call, principal, done, { startedAt });
       return;
     }
     let isLate = false;
@@ -98,12 +114,11 @@ export class Caller {
     });
   }
 
-  /** `chain`: the session of earlier calls that this one must follow, and run only if they have. */
   send(
     call: Call<GroupPart>,
     principal: Principal,
     done: (answer: GroupAnswer) => void,
-    chain?: OwnSession,
+    { chain, startedAt }: SendOptions = {},
   ): void {
     const { group } = call;
     if (call.kind === 'forget') {
@@ -121,15 +136,18 @@ export class Caller {
     const client = typeof principal === 'string' ? null : principal;
     // Chained parts are alone in their transactions, and spare their group the work of telling its time.
     const isTimed = 'part' in call && chain === undefined && call.part.letsExpire !== true;
+    const askedAt = this.#host.now();
+    const age = Math.floor(askedAt - (startedAt ?? askedAt));
     const words =
       'part' in call
         ? partWords(call, {
             protocol: client?.protocol ?? 2,
             isChained: chain !== undefined,
             isTimed,
+            roundTrip: this.#roundTripOf(call),
+            age: age < LEAST_AGE ? 0 : age,
           })
         : outcomeWords(call, principal);
-    const askedAt = this.#host.now();
     const command = this.#commands.get(words[0] as string) as DataCommand;
     const mayPop =
       client !== null &&
@@ -152,9 +170,17 @@ export class Caller {
     this.#sessions.send(request, answered, chain);
   }
 
+  /** A lock lasts for calls to its own group and to the home. */
+  #roundTripOf(call: PartCall): number {
+    const toHome = call.kind === 'prepare' ? this.contacts.roundTrip(call.home) : 0;
+    return Math.max(this.contacts.roundTrip(call.group), toHome);
+  }
+
   #note({ kind, group, part }: PartCall, answer: GroupAnswer, askedAt: number): void {
     const now = this.#host.now();
-    if (kind !== 'read' || part.steps.length === 0) this.contacts.answered(group, answer, now);
+    const isPing = kind === 'read' && part.steps.length === 0;
+    if (kind !== 'read' || isPing) this.contacts.answered(group, answer, now);
+    if (answer.status === 'ok') this.contacts.took(group, now - askedAt, !isPing);
     if (answer.status === 'ok') this.contacts.toldTime(group, answer.span?.time, askedAt, now);
   }
 
@@ -210,20 +236,27 @@ function outcomeWords(call: Exclude<Call<GroupPart>, PartCall>, principal: Princ
   return words;
 }
 
-function partWords(
-  call: PartCall,
-  { protocol, isChained, isTimed }: Required<Pick<PartHead, 'protocol' | 'isChained' | 'isTimed'>>,
-): (Word | Args)[] {
-  const { timing } = call;
-  const { isShared, terms, watches, steps, values = '', timeout = 0 } = call.part;
+function headOf(call: PartCall, sending: Sending): PartHead {
+  const { protocol, isChained, isTimed, roundTrip, age } = sending;
+  const { isShared, timeout = 0 } = call.part;
   const isBatch = call.part.isBatch === true;
-  let head: PartHead;
   if (call.kind === 'read') {
     const since = call.since === ANY_INDEX ? undefined : call.since;
-    head = { call: 'read', id: '', mayWait: true, isShared, since, isTimed, isBatch };
-  } else if (call.kind === 'prepare') {
+    return {
+      call: 'read',
+      id: '',
+      mayWait: true,
+      isShared,
+      since,
+      isTimed,
+      isBatch,
+      roundTrip,
+      age,
+    };
+  }
+  if (call.kind === 'prepare') {
     const { id, home, mayWait, isRead = false } = call;
-    head = {
+    return {
       call: 'prepare',
       id,
       mayWait,
@@ -234,11 +267,30 @@ function partWords(
       isTimed,
       isRead,
       isBatch,
+      roundTrip,
+      age,
     };
-  } else {
-    const { id, since, writers, mayWait } = call;
-    head = { call: 'decide', id, mayWait, isShared, since, writers, isChained, isTimed, isBatch };
   }
+  const { id, since, writers, mayWait } = call;
+  return {
+    call: 'decide',
+    id,
+    mayWait,
+    isShared,
+    since,
+    writers,
+    isChained,
+    isTimed,
+    isBatch,
+    roundTrip,
+    age,
+  };
+}
+
+function partWords(call: PartCall, sending: Sending): (Word | Args)[] {
+  const { timing } = call;
+  const { terms, watches, steps, values = '' } = call.part;
+  const head = headOf(call, sending);
   const name = call.kind === 'read' ? PART_READ : PART_WRITE;
   const json = encodeHead(head, timing === undefined ? terms : { ...terms, timing });
   const words: (Word | Args)[] = [name, json, values, `${watches.length}`];

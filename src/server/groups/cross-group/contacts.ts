@@ -2,13 +2,17 @@ import { MAX_SKEW } from '../../../replica/log-clock.ts';
 import { type ClockBounds, narrowed } from '../calls/clock-bounds.ts';
 import type { GroupAnswer } from './work.ts';
 
+/** Milliseconds. A coordinator with a shorter round trip counts as near. */
+const DISTANT = 20;
+
 /**
- * Remembers what the answers of each group have told this node: whether it commits, and what its clock
- * shows. It is pure, and its own times are by this node's monotonic clock.
+ * Remembers what the answers of each group have told this node: whether it commits, how far away it is, and
+ * what its clock shows. It is pure, and its own times are by this node's monotonic clock.
  */
 export class Contacts {
   readonly #committedAt: Map<string, number> = new Map();
   readonly #clocks: Map<string, ClockBounds> = new Map();
+  readonly #roundTrips: Map<string, number> = new Map();
   readonly #hasOneClock: boolean;
 
   /** With `hasOneClock`, groups differ only until all have applied an advance of the time. */
@@ -24,6 +28,18 @@ export class Contacts {
 
   hasCommittedSince(group: string, time: number): boolean {
     return (this.#committedAt.get(group) ?? Number.NEGATIVE_INFINITY) >= time;
+  }
+
+  /** A call has taken so many ms. If it may have waited for a lock, that is only an upper bound. */
+  took(group: string, milliseconds: number, mayHaveWaited: boolean): void {
+    if (milliseconds < DISTANT) this.#roundTrips.delete(group);
+    else if (!mayHaveWaited || milliseconds < this.roundTrip(group))
+      this.#roundTrips.set(group, Math.round(milliseconds));
+  }
+
+  /** In milliseconds; 0 if the group is near, or not known to be distant. */
+  roundTrip(group: string): number {
+    return this.#roundTrips.get(group) ?? 0;
   }
 
   /** The group has read `time` between `askedAt` and `now`. One below feature level 4 tells no time. */

@@ -68,11 +68,16 @@ export function persist(
   done: (result: Result) => void,
   { transaction, givesUp }: Persistence = {},
 ): void {
-  let deadline = host.now() + timeout();
+  const startedAt = host.now();
+  let deadline = startedAt + timeout();
   let backoff = 0;
   let moved = 0;
   let { ranges } = cluster.view.state;
-  const start = (): void => caller.run(attempt(), principal, ended);
+  const start = (): void => {
+    // A script that has got further has had its turn, and queues anew.
+    const since = Math.max(startedAt, transaction?.progressedAt ?? startedAt);
+    caller.run(attempt(), principal, ended, since);
+  };
   const retry = (result: Result): void => {
     counters.retries++;
     if (result === SLOT_IN_MOVE && ++moved >= MOVED_BEFORE_REFRESH) refreshRoutes();

@@ -28,6 +28,7 @@ import type { Wait } from '../../session/wait.ts';
 import type { GroupsHost } from '../host.ts';
 import { LEVEL_TOO_LOW } from './caller.ts';
 import { isPlain, Reach } from './reach.ts';
+import { type DistantClaim, isMuchNearer, SlowLocks } from './slow-locks.ts';
 
 /** Of `raft.proxy-response-timeout`: a proxied command must be refused before its node gives it up. */
 const WAIT_SHARE = 0.8;
@@ -35,11 +36,14 @@ const TOO_OLD_TO_FOLLOW = new ErrorReply(
   'ERR a group is below feature level 4. Upgrade its nodes, and check raft.max-feature-level',
 );
 
-interface Request extends Claim {
+interface Request extends DistantClaim {
   /** Of the transaction, whose own lock is not in its way. */
   readonly id: string;
   /** It would take a lock or record a decision, so it lets earlier commands and moves go first. */
   readonly yields: boolean;
+  readonly takesLock: boolean;
+  /** A coordinator has sent it, and may have further calls to make. */
+  readonly isPart: boolean;
   /** It makes no entry, so a lock must have ended, not only be about to. */
   readonly isRead: boolean;
   /** Its transaction may have locks in other groups. */
@@ -52,15 +56,23 @@ interface Request extends Claim {
 interface Waiter extends Request {
   /** It waits for a lock that is older than its timeout, so others need not stay behind it. */
   isStuck: boolean;
+  readonly place: Place;
+}
+
+interface Place {
+  /** It has met the lock of a distant coordinator, and goes before all that have not. */
+  isPreferred: boolean;
+  /** When its command began, by this node's monotonic clock. */
+  readonly since: number;
   /** Rises in the order of arrival. */
   readonly order: number;
 }
 
-type LockWait = Wait & Pick<Waiter, 'order'>;
+type LockWait = Wait & Pick<Waiter, 'place'>;
 type Refusal = { readonly kind: 'refuse'; readonly reply: Reply };
 type LockQueueHost = Pick<
   GroupsHost,
-  'table' | 'settings' | 'events' | 'waiting' | 'now' | 'isStopping'
+  'table' | 'settings' | 'events' | 'waiting' | 'now' | 'isStopping' | 'world'
 >;
 
 const refuse = (reply: Reply): Refusal => ({ kind: 'refuse', reply });
@@ -76,6 +88,7 @@ export interface Arriving {
 export class LockQueue {
   readonly #host: LockQueueHost;
   readonly #reach: Reach;
+  readonly #slow: SlowLocks;
   /** Locks count from the moment that they are appended, so that no command follows one in the log. */
   #appended: LockTable<Claim & { readonly index: number }> = new LockTable();
   readonly #waiting: LockTable<Waiter> = new LockTable();
@@ -97,6 +110,7 @@ export class LockQueue {
   constructor(host: LockQueueHost) {
     this.#host = host;
     this.#reach = new Reach(host.table);
+    this.#slow = new SlowLocks(host);
     host.events.turnEnded.add((replica) => {
       if (
         this.#appended.size + this.#waiting.size + this.#pieces.length + this.#requeues.size > 0 &&
@@ -110,6 +124,7 @@ export class LockQueue {
       this.#appended = new LockTable();
       this.#requeues = new LockTable();
       this.#ending = new WeakSet();
+      this.#slow.clear();
       // Only a leader hears that a pause has ended.
       this.#pauses.clear();
     });
@@ -159,13 +174,18 @@ export class LockQueue {
       part === null
         ? this.#requestOf(replica, arriving)
         : requestOfPart(replica, part, arriving.isRead);
-    const order = last?.order ?? this.waits + 1;
-    if (!this.#isBlocked(replica, request, order)) return null;
+    const place = last?.place ?? {
+      since: this.#host.now() - (part?.head.age ?? 0),
+      order: this.waits + 1,
+      isPreferred: false,
+    };
+    if (!this.#isBlocked(replica, request, place)) return null;
     const isStuck = this.#isStuck(replica, request);
     if (isStuck && request.holdsLocks) return refuse(answer('busy', { reason: 'stuck' }));
     if (!request.mayWait) return refuse(answer('busy'));
-    if (order > this.waits) this.waits = order;
-    return this.#waitOf(replica, Object.assign(request, { isStuck, order }));
+    if (place.order > this.waits) this.waits = place.order;
+    place.isPreferred ||= request.isPart && this.#slow.holdsUp(request);
+    return this.#waitOf(replica, Object.assign(request, { isStuck, place }));
   }
 
   #waitOf(replica: Replica, waiter: Waiter): LockWait {
@@ -173,13 +193,14 @@ export class LockQueue {
     return {
       kind: 'wait',
       reason: 'lock',
-      order: waiter.order,
+      place: waiter.place,
       began: () => this.#waiting.add(waiter),
       ended: () => this.#waiting.delete(waiter),
       isOver: () => {
         waiter.isStuck = this.#isStuck(replica, waiter);
+        waiter.place.isPreferred ||= waiter.isPart && this.#slow.holdsUp(waiter);
         if (!replica.isLeader || (waiter.isStuck && waiter.holdsLocks)) return true;
-        return !this.#isBlocked(replica, waiter, waiter.order);
+        return !this.#isBlocked(replica, waiter, waiter.place);
       },
       hasExpired: (waited) => isFull || waited >= lockWaitTime(this.#host.settings),
       error: SLOT_LOCKED,
@@ -195,9 +216,12 @@ export class LockQueue {
       isShared: isRead,
       id: '',
       yields: false,
+      takesLock: false,
+      isPart: false,
       isRead,
       holdsLocks: false,
       mayWait: true,
+      roundTrip: 0,
     };
   }
 
@@ -206,6 +230,8 @@ export class LockQueue {
     if (part.head.call !== 'prepare' || part.head.timing?.isFixed === true) return;
     const { slots, isShared } = claimOf(part.head, slotsOfPart(keyspace, part));
     this.#appended.add({ slots, isShared, index: raft.last });
+    const { id, roundTrip = 0 } = part.head;
+    if (roundTrip > 0) this.#slow.appended({ slots, isShared, index: raft.last, id, roundTrip });
   }
 
   /** An outcome is the last entry of the log. The commands that wait for it may share its batch. */
@@ -273,7 +299,7 @@ export class LockQueue {
     return clientCommands(args).some((step) => this.#host.table.lookup(step)?.emptiesDatabases);
   }
 
-  #isBlocked({ keyspace, clock }: Replica, request: Request, order: number): boolean {
+  #isBlocked({ keyspace, clock }: Replica, request: Request, place: Place): boolean {
     const { ledger } = keyspace.crossGroup;
     const { id, isRead, fixed } = request;
     const time = clock.read();
@@ -284,12 +310,20 @@ export class LockQueue {
     if (this.#appended.conflict(request) !== undefined) return true;
     if (!request.yields) return false;
     if (this.#requeues.conflict(request) !== undefined) return true;
+    if (request.takesLock && this.#slow.defers(request)) return true;
     if (request.slots === 'all' && this.#pieces.length > 0) return true;
     const isDraining = this.draining.length > 0 && touches(request, this.draining);
     // A command on one slot takes no lock, so it need not sit out a whole line of transactions.
     const goesFirst = (other: Waiter): boolean =>
-      !other.isStuck && (other.order < order || isOnOneSlot(other));
+      !other.isStuck &&
+      (isAhead(other.place, place) || isOnOneSlot(other)) &&
+      !this.#passes(request, other);
     return isDraining || this.#waiting.conflict(request, undefined, goesFirst) !== undefined;
+  }
+
+  /** Distant coordinators keep their order among themselves, so that none starves. */
+  #passes(request: Request, other: Waiter): boolean {
+    return other.takesLock && isMuchNearer(request, other) && this.#slow.defers(other);
   }
 
   #isStuck({ keyspace, clock }: Replica, request: Request): boolean {
@@ -304,10 +338,28 @@ export class LockQueue {
       if (lock.index <= replica.applied) this.#appended.delete(lock);
     this.#appendPieces(replica);
     this.#appendRequeues(replica);
+    this.#lookAtSlowLocks(replica);
     const { size } = this.#waiting;
     this.#host.waiting.wake('lock');
     // A transaction may have waited only for commands behind it.
     if (this.#waiting.size < size) this.#host.waiting.wake('lock');
+  }
+
+  #lookAtSlowLocks({ keyspace, applied }: Replica): void {
+    this.#slow.look(
+      ({ id, index }) => {
+        const lock = keyspace.crossGroup.ledger.locks.get(id);
+        return index <= applied && (lock === undefined || !this.#lasts(lock));
+      },
+      (lock) => {
+        const found = new Set<Waiter>();
+        this.#waiting.conflict(lock, undefined, (one) => {
+          if (one.isPart && isMuchNearer(one, lock)) found.add(one);
+          return false;
+        });
+        return [...found];
+      },
+    );
   }
 }
 
@@ -317,7 +369,7 @@ export function lockWaitTime(settings: GroupsHost['settings']): number {
 }
 
 function requestOfPart({ keyspace }: Replica, part: PartRequest, isRead: boolean): Request {
-  const { call, id, writers = [], timing, isChained, mayWait } = part.head;
+  const { call, id, writers = [], timing, isChained, mayWait, roundTrip = 0 } = part.head;
   const yields =
     (call === 'prepare' || writers.length > 0) && !keyspace.crossGroup.ledger.locks.has(id);
   const { slots, isShared } = claimOf(part.head, slotsOfPart(keyspace, part));
@@ -326,14 +378,22 @@ function requestOfPart({ keyspace }: Replica, part: PartRequest, isRead: boolean
     isShared,
     id,
     yields,
+    takesLock: yields && call === 'prepare',
+    isPart: true,
     isRead,
     holdsLocks: !isRead && !isChained,
     mayWait,
+    roundTrip,
   };
   // A wait for the clock cannot be part of a deadlock.
   return timing?.isFixed === true
     ? { ...request, slots: [], fixed: timing, mayWait: true }
     : request;
+}
+
+function isAhead(one: Place, other: Place): boolean {
+  if (one.isPreferred !== other.isPreferred) return one.isPreferred;
+  return one.since === other.since ? one.order < other.order : one.since < other.since;
 }
 
 function isOnOneSlot({ yields, slots }: Waiter): boolean {

@@ -96,7 +96,7 @@ export class Pipeline {
       this.#settle(chain);
     };
     const call = { kind: 'decide', group, id, since, writers: [], part, mayWait: true } as const;
-    caller.send(call, job.pending, answered, chain.session);
+    caller.send(call, job.pending, answered, { chain: chain.session });
   }
 
   #settle(chain: Chain): void {

@@ -1,0 +1,56 @@
+import t from 'tap';
+import { isError } from '../../../src/resp/reply.ts';
+import { threeGroups } from './three-groups.ts';
+
+const LAG = 200;
+const ON_THREE_GROUPS = ['MSET', 'a', '1', 'b', '1', 'c', '1'];
+const ON_TWO_GROUPS = ['MSET', 'a', '1', 'b', '1'];
+
+/** Runs clients without pauses, some at a follower that hears everything late. Returns the waits of each. */
+function contend(t, { far, near }) {
+  const { s, follower } = threeGroups(1);
+  const { simulation } = s;
+  const { network } = simulation;
+  const distant = follower();
+  for (const { name } of s.groups.flatMap(({ nodes }) => nodes.map(({ machine }) => machine)))
+    if (name !== distant.machine.name)
+      network.setLatency(name, distant.machine.name, { ...network.options.latency, minimum: LAG });
+  const errors = [];
+  const start = (node, words) => {
+    const client = s.client({ address: { ...node.address, port: 6400 }, timeout: 20_000 });
+    const waits = { count: 0, longest: 0 };
+    const next = () => {
+      const sentAt = simulation.now;
+      client.send(words, (outcome) => {
+        waits.count++;
+        waits.longest = Math.max(waits.longest, simulation.now - sentAt);
+        if (outcome.kind !== 'reply' || isError(outcome.reply)) errors.push(outcome);
+        next();
+      });
+    };
+    next();
+    return waits;
+  };
+  const ofFar = far.map((words) => start(distant, words));
+  s.pass(1500);
+  const ofNear = near.map((words) => start(s.leader(0), words));
+  s.pass(3000);
+  t.same(errors, []);
+  return { far: ofFar, near: ofNear };
+}
+
+for (const words of [ON_TWO_GROUPS, ['MGET', 'a', 'b']]) {
+  t.test(`${words[0]} waits for one of a distant node's transactions, not for all`, async (t) => {
+    const { far, near } = contend(t, { far: Array(6).fill(ON_TWO_GROUPS), near: [words] });
+    t.ok(near[0].count > 10 && near[0].longest < 3 * LAG, JSON.stringify(near));
+    t.ok(
+      far.every(({ count }) => count > 0),
+      'the distant clients do not starve',
+    );
+  });
+}
+
+t.test('a transaction keeps its place through its attempts and groups', async (t) => {
+  const { far } = contend(t, { far: [...Array(4).fill(ON_TWO_GROUPS), ON_THREE_GROUPS], near: [] });
+  t.ok(far.at(-1).count > 0, JSON.stringify(far));
+});
