@@ -60,13 +60,25 @@ function tagsBehindBrace(source: QuerySource): TermPattern[] {
   while (lexer.next.kind === '|' && lexer.matchAt(lexer.next.end, MORE_TAGS) !== undefined) {
     lexer.take();
     source.budget.put(1);
-    const words: string[] = [];
-    while (source.seesValue) words.push(withoutEscapes(source.value()));
+    const words = wordsBehindBrace(source);
     patterns.push(
       words.length > 0 ? exactly(words.join(' ')) : patternOf(source, lexer.expect('pattern')),
     );
   }
   return patterns;
+}
+
+/** A stop word is a tag by itself. It ends a tag of one word, and is left out of a longer one. */
+function wordsBehindBrace(source: QuerySource): string[] {
+  const { lexer } = source;
+  if (source.isStopWord(lexer.next)) return [source.value()];
+  const words: string[] = [];
+  while (source.seesValue) {
+    if (!source.isStopWord(lexer.next)) words.push(withoutEscapes(source.value()));
+    else if (words.length === 1) break;
+    else lexer.take();
+  }
+  return words;
 }
 
 /** All up to the next `|` or `}`. */

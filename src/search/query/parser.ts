@@ -200,19 +200,15 @@ class Parser {
     return folded(withoutEscapes(this.#source.valueOf(token)));
   }
 
-  #isStopWord({ kind, text }: Token): boolean {
-    const { schema, options } = this.#source;
-    return kind === 'word' && !options.keepsStopWords && schema.stopWords.has(folded(text));
-  }
-
   /** One word. In dialect 1, a row of them is one operand, which a number can only be the second of. */
   #words(): Parsed {
     const lexer = this.#lexer;
     const first = lexer.take();
-    if (this.#isStopWord(first)) return null;
+    if (this.#source.isStopWord(first)) return null;
     const parts = [term(this.#textOf(first))];
     while (this.#isDialect1 && this.#source.seesValue && !this.#seesMissing) {
-      if (this.#isStopWord(lexer.next) || (lexer.next.kind === 'number' && parts.length > 1)) break;
+      if (this.#source.isStopWord(lexer.next) || (lexer.next.kind === 'number' && parts.length > 1))
+        break;
       this.#source.countCondition();
       parts.push(term(this.#textOf(lexer.take())));
     }
@@ -227,7 +223,7 @@ class Parser {
     while (!lexer.skip('"')) {
       const token = lexer.next.kind === 'end' ? lexer.fail() : lexer.take();
       if (token.kind === 'pattern') lexer.fail('Syntax error: a phrase has a `*`', token);
-      if (this.#isStopWord(token)) {
+      if (this.#source.isStopWord(token)) {
         if (words.length < 2) lexer.fail(undefined, token);
       } else if (token.text !== '') words.push(token.text);
     }

@@ -2,6 +2,7 @@ import type { Budget } from '../../budget/budget.ts';
 import { parseDouble } from '../../resp/numbers.ts';
 import { excerpt, refuse } from '../errors.ts';
 import type { Field, FieldType, Schema } from '../schema.ts';
+import { folded } from '../terms.ts';
 import { Lexer, type Token, withoutEscapes } from './lexer.ts';
 import type { QueryOptions } from './options.ts';
 
@@ -48,6 +49,12 @@ export class QuerySource {
   get seesValue(): boolean {
     const { kind } = this.lexer.next;
     return kind === 'word' || kind === 'number' || kind === 'parameter';
+  }
+
+  isStopWord({ kind, text }: Token): boolean {
+    return (
+      kind === 'word' && !this.options.keepsStopWords && this.schema.stopWords.has(folded(text))
+    );
   }
 
   value(): string {

@@ -38,6 +38,19 @@ t.test('operators reach as far as in the dialects 1 and 2 of Redis', async (t) =
     t.same([keys(h, query), keys(h, query, 'DIALECT', '2')], expected, query);
 });
 
+t.test('in dialect 1, stop words divide the tags behind a brace as in Redis', async (t) => {
+  const h = shoeShop();
+  h.call('HSET', 'e', 'title', 'socks', 'g', 'light blue');
+  h.call('HSET', 'f', 'title', 'socks', 'g', 'of');
+  for (const [query, expected] of [
+    ['@g:{blue}|of socks', 'bf'],
+    ['@g:{red}|blue of socks', 'b'],
+    ['@g:{red}|light of blue', ''],
+    ['@g:{red}|light blue of', 'ace'],
+  ])
+    t.equal(keys(h, query), expected, query);
+});
+
 t.test('from dialect 2 on, a field after three alternative words filters them all', async (t) => {
   const h = shoeShop();
   for (const [query, expected] of [
