@@ -1,6 +1,6 @@
 /**
  * Full-text search beside Redis 8 with RediSearch, each in one process that syncs every write: CPU time and
- * memory with KEYS hashes of 60 words, and with a tenth. MODULE=path of the module; without it, balsa alone.
+ * memory with KEYS hashes of WORDS words, and with a tenth. MODULE=path of the module; without it, balsa alone.
  */
 import { equal } from 'node:assert';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,6 +11,7 @@ import { Server, type ServerName } from './datasets/server.ts';
 
 const KEYS = Number(process.env['KEYS'] ?? 1_000_000);
 const SIZES = process.env['ONLY'] === 'largest' ? [KEYS] : [KEYS / 10, KEYS];
+const WORDS = Number(process.env['WORDS'] ?? 60);
 const MODULE = process.env['MODULE'];
 const VOCABULARY = 100_000;
 const ENDINGS = ['', '', '', 's', 'ed', 'ing'];
@@ -42,7 +43,14 @@ async function load(server: Server, first: number, count: number): Promise<void>
   const write = (i: number) =>
     client.call(
       ...['HSET', `doc:${Math.imul(i, 0x9e3779b1) >>> 0}`, 'title', words(random, 6)],
-      ...['body', words(random, 54), 'kind', `k${i % 20}`, 'price', `${random.below(10_000)}`],
+      ...[
+        'body',
+        words(random, WORDS - 6),
+        'kind',
+        `k${i % 20}`,
+        'price',
+        `${random.below(10_000)}`,
+      ],
     );
   for (let at = first; at < first + count; at += 200) {
     const replies = await Promise.all(Array.from({ length: 200 }, (_, i) => write(at + i)));
@@ -77,6 +85,8 @@ const QUERIES: Record<string, (rank: (low: number, high: number) => string) => s
   'a fuzzy word': (rank) => `%${rank(5000, 90_000)}%`,
   'a word, a tag and a range': (rank) => `${rank(20, 500)} @kind:{k3} @price:[0 5000]`,
   'any of three, by TFIDF': (rank) => [1, 2, 3].map(() => rank(50, 5000)).join('|'),
+  'common words with a slop': (rank) => `(${rank(5, 25)} ${rank(25, 50)})=>{$slop: 3}`,
+  'common words, by TFIDF': (rank) => `${rank(5, 25)} ${rank(25, 50)}`,
 };
 
 /** The length of each series on balsa. Queries differ much in cost, so Redis must get the same ones. */

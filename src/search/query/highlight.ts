@@ -32,14 +32,16 @@ export class Highlighter {
 
   /** Returns a function that marks the first value at a source of this document. */
   of(document: number): (source: Pick<Source, 'identifier'>, value: string) => string {
-    const hits = this.#matches.matcher.hitsIn(document);
-    const places = new Set(hits?.places(this.#matches.query.filter, true));
+    const hits = this.#matches.matcher.hitsIn(Int32Array.of(document));
+    hits?.moveTo(0);
+    const positions = new Set(hits?.positions(this.#matches.query.filter, true));
+    const words = hits?.words;
     // By field: whether each of its words is marked.
     const marks: boolean[][] = [];
-    for (let place = 0; place < (hits?.words.count ?? 0); place++) {
-      const field = hits?.words.fields[place] as number;
+    for (let place = 0; place < (words?.count ?? 0); place++) {
+      const field = words?.fields[place] as number;
       marks[field] ??= [];
-      marks[field].push(places.has(place));
+      marks[field].push(positions.has(words?.positions[place] as number));
     }
     return ({ identifier }, value) => {
       this.#budget.look(this.#fields.length);

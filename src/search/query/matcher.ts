@@ -17,7 +17,6 @@ import {
   documentsWith,
   type Kept,
   keepWith,
-  pairFilter,
   prefersRecords,
   TextTerms,
   wordsOf,
@@ -86,12 +85,10 @@ export class Matcher {
     return terms;
   }
 
-  /** Valid until the words of another document are read. Null: the index has no TEXT field. */
-  hitsIn(document: number): WordHits | null {
-    const { text } = this.#index;
-    return (
-      text && new WordHits(this, this.#budget, document, wordsOf(text, document, this.#budget))
-    );
+  /** Null: the index has no TEXT field. */
+  hitsIn(documents: Int32Array): WordHits | null {
+    const { text, keys } = this.#index;
+    return text && new WordHits(this, this.#budget, text, documents, keys.lastId);
   }
 
   /** For each document, the distance of its nearest vector; NaN if it has none. */
@@ -224,27 +221,30 @@ export class Matcher {
   #intersection(filter: Intersection): Plan {
     const all = intersection(withoutRepeatedWords(filter.parts).map((part) => this.#plan(part)));
     if (filter.slop === undefined) return all;
-    const { text } = this.#index;
-    const firstTwo = filter.parts.slice(0, 2).filter((part) => part.kind === 'text');
-    const keepPairs =
-      text !== null && filter.slop === 0 && filter.isInOrder === true
-        ? pairFilter(
-            text,
-            firstTwo.map((part) => this.termsOf(part)),
-            this.#budget,
-          )
-        : null;
+    const pair = this.#leadingPair(filter);
     const keepNear = (documents: Int32Array): Int32Array => {
-      const candidates = keepPairs?.(documents) ?? documents;
-      if (keepPairs !== null && filter.parts.length === 2) return candidates;
+      const candidates =
+        (pair && this.hitsIn(documents)?.keepPairs(...pair, documents)) ?? documents;
+      if (pair !== null && filter.parts.length === 2) return candidates;
       this.estimates.checkPlaces(filter, candidates);
-      return retain(candidates, (document) => this.hitsIn(document)?.keepsSlop(filter) ?? true);
+      return this.hitsIn(candidates)?.keepNear(filter, candidates) ?? candidates;
     };
     return {
       cost: all.cost,
       list: () => keepNear(all.list()),
       narrow: (documents) => keepNear(all.narrow(documents)),
     };
+  }
+
+  /** The first two words of a phrase, which rule out most documents. Null: they are not two plain words. */
+  #leadingPair({ parts, slop, isInOrder }: Intersection): [TextTerms, TextTerms] | null {
+    if (this.#index.text === null || slop !== 0 || isInOrder !== true) return null;
+    const [first, second] = parts
+      .slice(0, 2)
+      .flatMap((part) => (part.kind === 'text' ? this.termsOf(part) : []))
+      .filter(({ ids, hasStems }) => ids.length === 1 && !hasStems);
+    if (first === undefined || second === undefined) return null;
+    return first.ids[0] === second.ids[0] ? null : [first, second];
   }
 
   /** For the documents that match any of these. */
@@ -262,7 +262,10 @@ export class Matcher {
         return keepWith(used, documents, keys.lastId);
       return retain(documents, (document) => {
         const words = wordsOf(text, document, this.#budget);
-        return used.some((terms) => terms.firstIn(words) !== null);
+        return used.some((terms) => {
+          terms.chargeFor(words.count);
+          return terms.firstIn(words) !== null;
+        });
       });
     };
     return { cost, list, narrow };

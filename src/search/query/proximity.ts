@@ -1,6 +1,6 @@
 /** How near words stand to each other. Each list has the positions of one part of a query, ascending. */
 
-type Positions = readonly number[];
+export type Positions = readonly number[];
 
 /** Whether one position of each list can be chosen so that at most `slop` other words lie among them. */
 export function isWithin(lists: readonly Positions[], slop: number, isInOrder: boolean): boolean {

@@ -1,11 +1,12 @@
 import type { Budget } from '../../budget/budget.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
 import type { Column } from '../tables/column.ts';
+import { retain } from '../tables/id-sets.ts';
 import { Scratch } from '../tables/scratch.ts';
 import { temporary, temporaryCopy } from '../tables/workspace.ts';
 import type { Matcher } from './matcher.ts';
 import type { QueryOptions } from './options.ts';
-import { spread } from './proximity.ts';
+import { type Positions, spread } from './proximity.ts';
 import { estimate, type ScoreNode, scoreTree, termFilters } from './score-tree.ts';
 import { type Corpus, hyperbolicTangent, SCORERS, type Scorer } from './scorers.ts';
 import { combined, SparseSums } from './sparse-sums.ts';
@@ -17,8 +18,6 @@ import { POSTING_STEPS, prefersRecords, wordsOf } from './text-terms.ts';
 /** The steps for scoring a document by one term, and for passing over one that lacks it. */
 const SCORE_STEPS = 30;
 const PLACE_STEPS = 10;
-/** Postings that matching has kept are gone through so many times faster than others. */
-const KEPT_SPEEDUP = 8;
 
 /** By document: its place in the list that is being scored, plus 1. All are 0 between two uses. */
 const placeScratch: Scratch = new Scratch();
@@ -107,7 +106,7 @@ export class Scoring {
     const { divisor, takesBest } = this.#scorer;
     if (this.#root === null) return temporary(Float64Array, documents.length);
     this.#budget.expect(this.#leastSteps(this.#root, documents.length));
-    const hasSpread = divisor === undefined ? null : this.#withSpread(this.#root, documents);
+    const spreadAt = divisor === undefined ? null : this.#spreads(this.#root, documents);
     const scores = this.#scores(this.#root, documents);
     const isPlain = index.schema.scoreField === null && index.schema.score === 1;
     if (takesBest === true || (isPlain && scorer === 'BM25STD')) return scores;
@@ -115,11 +114,8 @@ export class Scoring {
       const document = documents[i] as number;
       const score = (scores[i] as number) * index.ownScore(document);
       if (scorer === 'BM25STD.TANH') scores[i] = hyperbolicTangent(score / tanhFactor);
-      else if (divisor === undefined || score === 0) scores[i] = score;
-      else {
-        const spread = hasSpread?.[i] === 1 ? this.#spread(this.#root, document) : 1;
-        scores[i] = score / this.#divisor(document) / spread;
-      }
+      else if (spreadAt === null || score === 0) scores[i] = score;
+      else scores[i] = score / this.#divisor(document) / spreadAt(i);
     }
     return scores;
   }
@@ -142,46 +138,53 @@ export class Scoring {
     return column.get(document) || Number.POSITIVE_INFINITY;
   }
 
-  /** Marks the documents whose words must be read. Most matches of a union have only one of its parts. */
-  #withSpread(root: ScoreNode, documents: Int32Array): Uint8Array {
-    let marks = temporary(Uint8Array, documents.length).fill(1);
-    if (root.kind === 'or') {
-      const places = this.#placesOf(documents);
-      const counts = new Uint8ClampedArray(documents.length);
-      this.#budget.spendSteps(root.parts.length * documents.length * PLACE_STEPS);
-      for (const { filter } of root.parts)
-        for (const document of this.#matcher.narrow(filter, temporaryCopy(documents))) {
-          const place = (places[document] as number) - 1;
-          counts[place] = (counts[place] as number) + 1;
-        }
-      marks = marks.map((_, place) => Number((counts[place] as number) > 1));
-    }
-    if ('parts' in root)
-      this.#matcher.estimates.checkPlaces(
-        root.filter,
-        documents.filter((_, place) => marks[place] === 1),
-      );
-    return marks;
-  }
-
-  /** How far apart the parts of the whole query stand. */
-  #spread(root: ScoreNode, document: number): number {
-    if (root.kind === 'optional') return root.part === null ? 1 : this.#spread(root.part, document);
-    if (root.kind !== 'and' && root.kind !== 'or') return 1;
-    const { filter } = root;
+  /** Returns a function for how far apart the parts of the whole query stand in the document at a place. */
+  #spreads(root: ScoreNode, documents: Int32Array): (place: number) => number {
+    const measured = root.kind === 'or' ? this.#withSeveral(root.parts, documents) : documents;
+    if ('parts' in root) this.#matcher.estimates.checkPlaces(root.filter, measured);
+    let node: ScoreNode | null = root;
+    while (node?.kind === 'optional') node = node.part;
+    if (node?.kind !== 'and' && node?.kind !== 'or') return () => 1;
+    const { kind, filter } = node;
     const all = this.#corpus.documents;
     const keepsOrder = filter.kind !== 'and' || filter.isInOrder === true;
     const parts = keepsOrder
-      ? root.parts
-      : root.parts.toSorted((a, b) => estimate(a, all) - estimate(b, all));
-    const hits = this.#matcher.hitsIn(document);
-    const positions: number[][] = [];
-    for (const part of parts) {
-      const places = hits === null ? [] : hits.places(part.filter, root.kind === 'and');
-      if (places !== null) positions.push(hits?.positions(places) ?? []);
+      ? node.parts
+      : node.parts.toSorted((a, b) => estimate(a, all) - estimate(b, all));
+    const hits = this.#matcher.hitsIn(measured);
+    const placesAmongMeasured = temporary(Int32Array, documents.length);
+    for (let i = 0, place = 0; i < measured.length; i++, place++) {
+      while (documents[place] !== measured[i]) place++;
+      placesAmongMeasured[place] = i + 1;
     }
-    if (positions.length < 2) return 1;
-    return spread(positions.filter(({ length }) => length > 0)) || positions.length - 1;
+    return (place) => {
+      if (placesAmongMeasured[place] === 0) return 1;
+      hits?.moveTo((placesAmongMeasured[place] as number) - 1);
+      const lists: Positions[] = [];
+      let matching = 0;
+      for (const part of parts) {
+        const positions = hits === null ? [] : hits.positions(part.filter, kind === 'and');
+        if (positions === null) continue;
+        matching++;
+        if (positions.length > 0) lists.push(positions);
+      }
+      return matching < 2 ? 1 : spread(lists) || matching - 1;
+    };
+  }
+
+  /** The documents that match more than one part of a union, in their order. Most match only one. */
+  #withSeveral(parts: readonly ScoreNode[], documents: Int32Array): Int32Array {
+    const places = this.#placesOf(documents);
+    const counts = temporary(Int32Array, documents.length + 1);
+    this.#budget.spendSteps(parts.length * documents.length * PLACE_STEPS);
+    for (const { filter } of parts) {
+      const matches = this.#matcher.narrow(filter, temporaryCopy(documents));
+      for (let i = 0; i < matches.length; i++) {
+        const place = places[matches[i] as number] as number;
+        counts[place] = (counts[place] as number) + 1;
+      }
+    }
+    return retain(temporaryCopy(documents), (id) => (counts[places[id] as number] as number) > 1);
   }
 
   /** All of `documents` match the node, unless it has only terms, which give 0 for the others. */
@@ -305,15 +308,13 @@ export class Scoring {
     const { text, keys } = this.#index;
     if (text === null) return false;
     const terms = this.#matcher.termsOf(filter);
-    if (
-      !prefersRecords(text, documents.length, keys.size, terms.unkept + terms.count / KEPT_SPEEDUP)
-    )
-      return false;
+    if (!prefersRecords(text, documents.length, keys.size, terms.rereading)) return false;
     const { dictionary } = text.vocabulary;
     const rarities: number[] = [];
     for (let i = 0; i < documents.length; i++) {
       const document = documents[i] as number;
       const words = wordsOf(text, document, this.#budget);
+      terms.chargeFor(words.count);
       const first = terms.firstIn(words);
       if (first === null) continue;
       const { rank, places } = first;

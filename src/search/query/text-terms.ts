@@ -13,7 +13,9 @@ import { isExact, type TextFilter } from './syntax.ts';
 /** Steps for a posting, for a word of a document's record, and for finding that record. */
 export const POSTING_STEPS = 10;
 export const WORD_STEPS = 10;
-const RECORD_STEPS = 300;
+export const RECORD_STEPS = 300;
+/** Postings that a search has kept are gone through so many times faster than others. */
+const KEPT_SPEEDUP = 8;
 
 /** A search reads most lists twice, to match and to score. It keeps those that are worth a copy. */
 const LEAST_KEPT_POSTINGS = 64;
@@ -24,7 +26,14 @@ export interface Kept {
   postings: number;
 }
 
-/** By document: 1 while it is in a list that is being made. */
+/** For each of some documents, the posting of the first term that it has in the scope. */
+export interface Located {
+  /** {@link NONE} for a document that has none. */
+  readonly terms: Int32Array;
+  readonly offsets: Int32Array;
+}
+
+/** By document: not 0 while it is in a list that is being worked on. */
 const markScratch: Scratch = new Scratch();
 
 /** Whether the records of so many documents, of `all`, are quicker to read than so many postings. */
@@ -40,22 +49,6 @@ export function prefersRecords(
 /** The steps for reading the record of an average document, of `all`. */
 export function meanRecordSteps(index: TextIndex, all: number): number {
   return RECORD_STEPS + (WORD_STEPS * index.totalNumbers) / Math.max(all, 1);
-}
-
-/** Keeps the documents in which these two words stand in a row. Null: they are not two plain words. */
-export function pairFilter(
-  index: TextIndex,
-  words: readonly TextTerms[],
-  budget: Budget,
-): ((documents: Int32Array) => Int32Array) | null {
-  const [first, second] = words.map(({ ids, hasStems }) =>
-    ids.length === 1 && !hasStems ? ids[0] : undefined,
-  );
-  if (first === undefined || second === undefined || first === second) return null;
-  return (documents) => {
-    budget.spendSteps(documents.length * RECORD_STEPS + index.recordWords(documents) * WORD_STEPS);
-    return index.keepWithPair(documents, first, second);
-  };
 }
 
 export function wordsOf(index: TextIndex, document: number, budget: Budget): DocumentWords {
@@ -132,7 +125,7 @@ export class TextTerms {
   /** By rank. */
   readonly #kept: Occurrences[] = [];
   /** The postings that it has not kept, and would have to read again. */
-  unkept: number;
+  #unkept: number;
   readonly #ranks: Map<number, number> = new Map();
   /** By the number of a field. */
   readonly #isInScope: readonly boolean[];
@@ -166,8 +159,13 @@ export class TextTerms {
     budget.put(this.ids.length);
     for (const id of this.ids) this.#ranks.set(id, this.#ranks.size);
     this.count = this.ids.reduce((sum, id) => sum + postings.count(id), 0);
-    this.unkept = this.count;
+    this.#unkept = this.count;
     this.hasStems = this.ids.some(isStem);
+  }
+
+  /** The work of going through all their postings once more, in postings that have to be read. */
+  get rereading(): number {
+    return this.#unkept + this.count / KEPT_SPEEDUP;
   }
 
   /** The documents of the term with this rank. */
@@ -180,51 +178,83 @@ export class TextTerms {
     const found = this.#read(id, rank);
     if (postings < LEAST_KEPT_POSTINGS || this.#allKept.postings + postings > MAX_KEPT_POSTINGS)
       return found;
-    const { documents, frequencies, count } = found;
+    const { documents, frequencies, offsets, count } = found;
     this.#allKept.postings += postings;
-    this.unkept -= postings;
+    this.#unkept -= postings;
     this.#kept[rank] = {
       documents: temporaryCopy(documents, count),
       frequencies: temporaryCopy(frequencies, count),
+      offsets: temporaryCopy(offsets, count),
       count,
     };
     return found;
   }
 
+  /** It charges nothing, and keeps no list. Null: the postings cannot tell what is in the scope. */
+  locate(documents: Int32Array, lastId: number): Located | null {
+    if (this.#needsRecords) return null;
+    const terms = temporary(Int32Array, documents.length);
+    const offsets = temporary(Int32Array, documents.length);
+    const places = markScratch.take(lastId + 1);
+    for (let i = 0; i < documents.length; i++) places[documents[i] as number] = i + 1;
+    for (let rank = this.ids.length - 1; rank >= 0; rank--) {
+      const id = this.ids[rank] as number;
+      const found = this.#kept[rank] ?? this.#index.postings.read(id, this.#bits);
+      for (let i = 0; i < found.count; i++) {
+        const place = (places[found.documents[i] as number] as number) - 1;
+        if (place === -1) continue;
+        terms[place] = id;
+        offsets[place] = found.offsets[i] as number;
+      }
+    }
+    for (let i = 0; i < documents.length; i++) places[documents[i] as number] = 0;
+    return { terms, offsets };
+  }
+
   #read(id: number, rank: number): Occurrences {
     const found = this.#index.postings.read(id, this.#bits);
     if (!this.#needsRecords) return found;
-    const { documents, frequencies } = found;
+    const { documents, frequencies, offsets } = found;
     let count = 0;
     for (let i = 0; i < found.count; i++) {
       documents[count] = documents[i] as number;
       frequencies[count] = frequencies[i] as number;
-      if (this.placesIn(wordsOf(this.#index, documents[i] as number, this.#budget)).has(rank))
-        count++;
+      offsets[count] = offsets[i] as number;
+      const words = wordsOf(this.#index, documents[i] as number, this.#budget);
+      this.chargeFor(words.count);
+      if (this.#placesIn(words).has(rank)) count++;
     }
-    return { documents, frequencies, count };
+    return { documents, frequencies, offsets, count };
   }
 
   /**
    * By the rank of each term that the document has in the scope: its places among the document's words. As
    * in Redis, those in other fields count too.
    */
-  placesIn(document: DocumentWords): Map<number, number[]> {
+  #placesIn(document: DocumentWords): Map<number, number[]> {
     const places = new Map<number, number[]>();
-    this.#budget.spendSteps(document.count * WORD_STEPS);
-    this.#collect(document.words, document.count, places);
-    if (this.hasStems) this.#collect(document.stems, document.count, places);
+    const { count, words } = document;
+    const stems = this.hasStems ? document.stems : null;
+    for (let place = 0; place < count; place++) {
+      this.#collect(words[place] as number, place, places);
+      if (stems !== null) this.#collect(stems[place] as number, place, places);
+    }
     for (const [rank, some] of places)
       if (!some.some((place) => this.#isInScope[document.fields[place] as number]))
         places.delete(rank);
     return places;
   }
 
-  /** Of the terms that the document has in the scope, the one with the lowest rank. */
+  /** Charges for finding the terms among so many words. */
+  chargeFor(words: number): void {
+    if (this.ids.length > 0) this.#budget.spendSteps(words * WORD_STEPS);
+  }
+
+  /** Of the terms that the document has in the scope, the one with the lowest rank. See {@link chargeFor}. */
   firstIn(document: DocumentWords): { rank: number; places: number[] } | null {
     if (this.ids.length <= 1) return this.ids.length === 0 ? null : this.#onlyIn(document);
     let first: { rank: number; places: number[] } | null = null;
-    for (const [rank, places] of this.placesIn(document))
+    for (const [rank, places] of this.#placesIn(document))
       if (first === null || rank < first.rank) first = { rank, places };
     return first;
   }
@@ -245,7 +275,6 @@ export class TextTerms {
     const stems = this.hasStems ? document.stems : words;
     const places: number[] = [];
     let isInScope = false;
-    this.#budget.spendSteps(count * WORD_STEPS);
     for (let place = 0; place < count; place++) {
       if (words[place] !== id && stems[place] !== id) continue;
       places.push(place);
@@ -254,13 +283,11 @@ export class TextTerms {
     return isInScope ? { rank: 0, places } : null;
   }
 
-  #collect(terms: Int32Array, count: number, into: Map<number, number[]>): void {
-    for (let place = 0; place < count; place++) {
-      const rank = this.#ranks.get(terms[place] as number);
-      if (rank === undefined) continue;
-      const places = into.get(rank);
-      if (places === undefined) into.set(rank, [place]);
-      else places.push(place);
-    }
+  #collect(term: number, place: number, into: Map<number, number[]>): void {
+    const rank = this.#ranks.get(term);
+    if (rank === undefined) return;
+    const places = into.get(rank);
+    if (places === undefined) into.set(rank, [place]);
+    else places.push(place);
   }
 }

@@ -1,10 +1,7 @@
 import { NONE } from '../tables/column.ts';
 import { Scratch } from '../tables/scratch.ts';
 import { LANGUAGES, type Language } from './stemmers.ts';
-import { type TextField, type TextIndex, VALUE_MARK } from './text-index.ts';
-
-/** The values of one field, as those of a JSON array, stand so far apart, so that no phrase spans them. */
-const VALUE_DISTANCE = 100;
+import { type TextField, type TextIndex, VALUE_GAP, VALUE_MARK } from './text-index.ts';
 
 const wordScratch: Scratch = new Scratch();
 const stemScratch: Scratch = new Scratch();
@@ -30,7 +27,7 @@ export class DocumentWords {
     let filled = 0;
     for (let i = 1, field = -1, position = 0; i < count; i++) {
       if (numbers[i] === VALUE_MARK) {
-        if (numbers[++i] === field) position += VALUE_DISTANCE - 1;
+        if (numbers[++i] === field) position += VALUE_GAP;
         field = numbers[i] as number;
         continue;
       }

@@ -1,7 +1,8 @@
-import { ByteLists, putVarint, readVarints, varintBytes } from '../tables/byte-lists.ts';
+import { ByteLists, putVarint, varintBytes } from '../tables/byte-lists.ts';
 import { Column, IdPool, type Meter, NONE } from '../tables/column.ts';
 import { Records } from '../tables/records.ts';
 import { Scratch } from '../tables/scratch.ts';
+import type { Tally } from './tally.ts';
 
 // The places of a term's record.
 const LIVE = 0;
@@ -20,20 +21,22 @@ const SHORT_LIST_BYTES = 1024;
 export interface Occurrences {
   readonly documents: Int32Array;
   readonly frequencies: Int32Array;
+  /** Where {@link PostingLists.positions} finds those of each. */
+  readonly offsets: Int32Array;
   readonly count: number;
 }
 
 const documentScratch: Scratch = new Scratch();
 const frequencyScratch: Scratch = new Scratch();
-const numberScratch: Scratch = new Scratch();
+const offsetScratch: Scratch = new Scratch();
 
 /**
  * The inverted index. A posting names a revision of a document, so a change only appends, and retires the
  * old revision. A list drops its dead postings when they are a third of it, and the id of a revision is
  * used again once no list has it.
  *
- * A posting is two or three varints: the signed distance from the previous revision, the bits of its fields
- * above a low frequency, and a high frequency.
+ * A posting is varints: the signed distance from the previous revision, the bits of its fields above a low
+ * frequency, a high frequency if it has one, the bytes of its positions, and the steps between those.
  */
 export class PostingLists {
   readonly #lists: ByteLists;
@@ -83,21 +86,26 @@ export class PostingLists {
     return revision;
   }
 
-  /** Returns the new {@link count}, as does {@link remove}. */
-  add(term: number, revision: number, fields: number, frequency: number): number {
+  /** Adds the term at this place of a tally. Returns the new {@link count}, as does {@link remove}. */
+  add(revision: number, tally: Tally, place: number): number {
+    const term = tally.terms[place] as number;
+    const frequency = tally.frequencies[place] as number;
+    const size = tally.positionSizes[place] as number;
     const lists = this.#lists;
     this.#terms.reserve(term);
     const step = zigzag(revision - this.#terms.get(term, LAST));
     const isHigh = frequency > FREQUENCY_MASK;
-    const flags = (fields << FREQUENCY_BITS) | (isHigh ? 0 : frequency);
+    const flags = ((tally.fields[place] as number) << FREQUENCY_BITS) | (isHigh ? 0 : frequency);
     const old = lists.length(term);
-    const length =
-      old + varintBytes(step) + varintBytes(flags) + (isHigh ? varintBytes(frequency) : 0);
+    const head = varintBytes(step) + varintBytes(flags) + (isHigh ? varintBytes(frequency) : 0);
+    const length = old + head + varintBytes(size) + size;
     if (length > lists.capacity(term))
       lists.resize(term, length + (length >> (length < SHORT_LIST_BYTES ? 1 : 2)));
     const bytes = lists.bytes(term);
-    const at = putVarint(bytes, putVarint(bytes, lists.start(term) + old, step), flags);
-    if (isHigh) putVarint(bytes, at, frequency);
+    let at = putVarint(bytes, putVarint(bytes, lists.start(term) + old, step), flags);
+    if (isHigh) at = putVarint(bytes, at, frequency);
+    const end = tally.positionEnds[place] as number;
+    copyBytes(tally.positions, end - size, end, bytes, putVarint(bytes, at, size));
     lists.setLength(term, length);
     this.#terms.set(term, LAST, revision);
     this.size++;
@@ -118,6 +126,7 @@ export class PostingLists {
     const bytes = lists.bytes(term);
     const documents = documentScratch.take(this.count(term) + 1);
     const frequencies = frequencyScratch.take(this.count(term) + 1);
+    const offsets = offsetScratch.take(this.count(term) + 1);
     let count = 0;
     let revision = 0;
     for (let at = lists.start(term), end = at + lists.length(term); at < end; ) {
@@ -140,34 +149,52 @@ export class PostingLists {
         frequency = varintAt(bytes, at);
         at += varintBytes(frequency);
       }
+      offsets[count] = at;
+      const size = bytes[at] as number;
+      at = size < 0x80 ? at + 1 + size : endOfPositions(bytes, at);
       revision += unzigzag(step);
       const document = documentOf[revision] as number;
       documents[count] = document;
       frequencies[count] = frequency;
       if (document !== NONE && ((flags >> FREQUENCY_BITS) & fields) !== 0) count++;
     }
-    return { documents, frequencies, count };
+    return { documents, frequencies, offsets, count };
+  }
+
+  /** Where the term stands in one document, ascending. The offset is valid until any list changes. */
+  positions(term: number, offset: number): number[] {
+    const bytes = this.#lists.bytes(term);
+    const size = varintAt(bytes, offset);
+    const positions: number[] = [];
+    for (let at = offset + varintBytes(size), end = at + size, position = 0; at < end; ) {
+      const step = varintAt(bytes, at);
+      at += varintBytes(step);
+      position += step;
+      positions.push(position);
+    }
+    return positions;
   }
 
   /** In place: the distance over two postings takes no more bytes than both did. */
   #compact(term: number): void {
     const lists = this.#lists;
-    const numbers = numberScratch.take(lists.length(term));
-    const count = readVarints(lists, term, numbers);
     const bytes = lists.bytes(term);
     let at = lists.start(term);
     let last = 0;
-    for (let i = 0, revision = 0; i < count; ) {
-      revision += unzigzag(numbers[i++] as number);
-      const flags = numbers[i++] as number;
-      const high = (flags & FREQUENCY_MASK) === 0 ? (numbers[i++] as number) : 0;
+    for (let next = at, end = at + lists.length(term), revision = 0; next < end; ) {
+      const step = varintAt(bytes, next);
+      const rest = next + varintBytes(step);
+      const flags = varintAt(bytes, rest);
+      next = rest + varintBytes(flags);
+      if ((flags & FREQUENCY_MASK) === 0) next += varintBytes(varintAt(bytes, next));
+      next = endOfPositions(bytes, next);
+      revision += unzigzag(step);
       if (this.#documents[revision] === NONE) {
         this.#postings.set(revision, this.#postings.get(revision) - 1);
         if (this.#postings.get(revision) === 0) this.#revisionIds.giveBack(revision);
         continue;
       }
-      at = putVarint(bytes, putVarint(bytes, at, zigzag(revision - last)), flags);
-      if (high !== 0) at = putVarint(bytes, at, high);
+      at = copyBytes(bytes, rest, next, bytes, putVarint(bytes, at, zigzag(revision - last)));
       last = revision;
     }
     const length = at - lists.start(term);
@@ -176,6 +203,18 @@ export class PostingLists {
     this.#terms.set(term, LAST, last);
     this.#terms.set(term, DEAD, 0);
   }
+}
+
+/** Returns where they end. Most are so few that `Buffer.copy` would take longer to begin. */
+function copyBytes(from: Buffer, start: number, end: number, into: Buffer, first: number): number {
+  let at = first;
+  for (let i = start; i < end; i++) into[at++] = from[i] as number;
+  return at;
+}
+
+function endOfPositions(bytes: Buffer, offset: number): number {
+  const size = varintAt(bytes, offset);
+  return offset + varintBytes(size) + size;
 }
 
 function varintAt(bytes: Buffer, start: number): number {

@@ -1,3 +1,4 @@
+import { putVarint, varintBytes } from '../tables/byte-lists.ts';
 import { Scratch } from '../tables/scratch.ts';
 
 const MAX_FREQUENCY = 0x7fff_ffff;
@@ -6,18 +7,31 @@ const placeScratch: Scratch = new Scratch();
 const termScratch: Scratch = new Scratch();
 const frequencyScratch: Scratch = new Scratch();
 const fieldScratch: Scratch = new Scratch();
+const lastScratch: Scratch = new Scratch();
+const sizeScratch: Scratch = new Scratch();
+const endScratch: Scratch = new Scratch();
+const byteScratch: Scratch = new Scratch();
+const NO_BYTES: Buffer = Buffer.alloc(0);
 
-/** The distinct terms of one document, each with its frequency and the bits of its fields. */
+/**
+ * The distinct terms of one document, each with its frequency, the bits of its fields, and its positions.
+ * Those take a second pass over the document, after the first has measured them.
+ */
 export class Tally {
   readonly terms: Int32Array;
   readonly frequencies: Int32Array;
   readonly fields: Int32Array;
+  /** The positions of a term are so many bytes, which end there. Each is a varint of its step from the last. */
+  readonly positionSizes: Int32Array;
+  readonly positionEnds: Int32Array;
+  positions: Buffer = NO_BYTES;
   count = 0;
   /** The sum of the frequencies of the words, without their stems. */
   length = 0;
   /** A hash table of places in the arrays above, plus 1. */
   readonly #places: Int32Array;
   readonly #mask: number;
+  readonly #lastPositions: Int32Array;
 
   /** It takes over the memory of the previous tally, for at most so many terms. */
   constructor(most: number) {
@@ -26,15 +40,20 @@ export class Tally {
     this.terms = termScratch.take(most);
     this.frequencies = frequencyScratch.take(most);
     this.fields = fieldScratch.take(most);
+    this.positionSizes = sizeScratch.take(most);
+    this.positionEnds = endScratch.take(most);
+    this.#lastPositions = lastScratch.take(most);
   }
 
-  add(term: number, frequency: number, fields: number): void {
+  add(term: number, position: number, frequency: number, fields: number): void {
     const slot = this.#slotOf(term);
     const place = (this.#places[slot] as number) - 1;
     if (place === -1) {
       this.terms[this.count] = term;
       this.frequencies[this.count] = frequency;
       this.fields[this.count] = fields;
+      this.positionSizes[this.count] = varintBytes(position);
+      this.#lastPositions[this.count] = position;
       this.#places[slot] = ++this.count;
       return;
     }
@@ -43,6 +62,33 @@ export class Tally {
       MAX_FREQUENCY,
     );
     this.fields[place] = (this.fields[place] as number) | fields;
+    this.positionSizes[place] =
+      (this.positionSizes[place] as number) + varintBytes(this.#stepTo(place, position));
+  }
+
+  /** Begins the second pass, which calls {@link addPosition} as the first called {@link add}. */
+  beginPositions(): void {
+    let size = 0;
+    for (let place = 0; place < this.count; place++) {
+      this.positionEnds[place] = size;
+      this.#lastPositions[place] = 0;
+      size += this.positionSizes[place] as number;
+    }
+    this.positions = Buffer.from(
+      byteScratch.take(Math.ceil(size / Int32Array.BYTES_PER_ELEMENT)).buffer,
+    );
+  }
+
+  addPosition(term: number, position: number): void {
+    const place = (this.#places[this.#slotOf(term)] as number) - 1;
+    const end = this.positionEnds[place] as number;
+    this.positionEnds[place] = putVarint(this.positions, end, this.#stepTo(place, position));
+  }
+
+  #stepTo(place: number, position: number): number {
+    const step = position - (this.#lastPositions[place] as number);
+    this.#lastPositions[place] = position;
+    return step;
   }
 
   #slotOf(term: number): number {

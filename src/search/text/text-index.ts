@@ -2,9 +2,7 @@ import { fail } from '../../base/assert.ts';
 import type { Field, Schema } from '../schema.ts';
 import { ByteLists, putVarint, readVarints, varintBytes } from '../tables/byte-lists.ts';
 import { Column, type Meter, NONE } from '../tables/column.ts';
-import { retain } from '../tables/id-sets.ts';
 import { Scratch } from '../tables/scratch.ts';
-import { PairSignatures } from './pair-signatures.ts';
 import { PostingLists } from './posting-lists.ts';
 import { LANGUAGES, type Language } from './stemmers.ts';
 import { Tally } from './tally.ts';
@@ -13,6 +11,8 @@ import { WordReader } from './word-reader.ts';
 
 /** In the record of a document, this precedes the number of a field, which the words of one value follow. */
 export const VALUE_MARK = 0;
+/** So many positions lie between two values of one field, as of a JSON array, so that no phrase spans them. */
+export const VALUE_GAP = 99;
 /** Postings have a bit for each field before this one, and one for all others. */
 export const SHARED_BIT = 27;
 /** An occurrence counts at most so many times, whatever the weight of its field. */
@@ -59,7 +59,8 @@ export function isFullText({ type, flags }: Field): boolean {
 
 /**
  * The words of all TEXT fields of an index. Besides the posting lists, it keeps each document as the ids of
- * its words, in their order. That record tells which lists a deletion concerns, and where a word stands.
+ * its words, in their order. That record tells which lists a deletion concerns, and spares a search among few
+ * documents the long lists.
  */
 export class TextIndex {
   readonly fields: readonly TextField[];
@@ -68,12 +69,13 @@ export class TextIndex {
   /** By document: the sum of the frequencies of its words, and the highest frequency of any term. */
   readonly lengths: Column;
   readonly highestFrequencies: Column;
+  /** By document: the number of its words, without stop words. */
+  readonly wordCounts: Column;
   /** Of all documents: their lengths, the numbers in their records, and their distinct terms. */
   totalLength = 0;
   totalNumbers = 0;
   terms = 0;
   readonly #records: ByteLists;
-  readonly #pairs: PairSignatures;
   readonly #counts: Column;
   readonly #weights: Column;
   readonly #changedAt: Column;
@@ -95,8 +97,8 @@ export class TextIndex {
     this.postings = new PostingLists(meter);
     this.lengths = new Column(meter, Float64Array);
     this.highestFrequencies = new Column(meter);
+    this.wordCounts = new Column(meter);
     this.#records = new ByteLists(meter);
-    this.#pairs = new PairSignatures(meter);
     this.#counts = new Column(meter);
     this.#weights = new Column(meter);
     this.#changedAt = new Column(meter, Float64Array);
@@ -121,33 +123,6 @@ export class TextIndex {
     return sum;
   }
 
-  /** Keeps the documents in which one word directly follows the other, in place. */
-  keepWithPair(documents: Int32Array, first: number, second: number): Int32Array {
-    const pair = Buffer.alloc(varintBytes(first) + varintBytes(second));
-    const middle = putVarint(pair, 0, first);
-    putVarint(pair, middle, second);
-    return retain(
-      this.#pairs.keepPossible(documents, first, second),
-      (document) =>
-        this.#hasBytes(document, pair, middle) && hasPair(this.record(document), first, second),
-    );
-  }
-
-  /** Whether a record has the bytes of a pair, whose second word begins at `middle`. It decodes nothing. */
-  #hasBytes(document: number, pair: Buffer, middle: number): boolean {
-    const bytes = this.#records.bytes(document);
-    const start = this.#records.start(document);
-    const head = pair[0] as number;
-    for (let at = start, end = start + this.#records.length(document); at < end; at++) {
-      if (bytes[at] !== head) continue;
-      let same = 1;
-      while (same < pair.length && at + same < end && bytes[at + same] === pair[same]) same++;
-      // The second word may begin the next field.
-      if (same === pair.length || (same === middle && bytes[at + same] === VALUE_MARK)) return true;
-    }
-    return false;
-  }
-
   /**
    * Replaces the words of a document. `values` are in the order of the schema. Returns about the bytes that
    * it takes, which is the same number on every node.
@@ -160,7 +135,6 @@ export class TextIndex {
       this.#add(document, record, entry);
       this.#remove(old, entry);
       this.#store(document, record);
-      this.#notePairs(document, record);
     } else if (record.count > MAX_NOTED_NUMBERS) this.#allChangedAt = entry;
     else {
       const { terms, count } = this.#tally(record);
@@ -200,32 +174,51 @@ export class TextIndex {
     return count;
   }
 
-  #tally({ numbers, count }: WordRecord): Tally {
-    const language = LANGUAGES[numbers[0] as number] as Language;
+  #tally(record: WordRecord): Tally {
     // Stems in another language than the index's may be new to the vocabulary.
-    const tally = new Tally(2 * Math.min(count, this.vocabulary.dictionary.size));
-    for (let i = 1; i < count; ) {
-      const { bit, wordWeight, stemWeight } =
-        this.fields[numbers[i + 1] as number] ?? fail('a value begins with its field');
-      for (i += 2; i < count && numbers[i] !== VALUE_MARK; i++) {
-        const word = numbers[i] as number;
-        tally.add(word, wordWeight, bit);
-        tally.length += wordWeight;
-        const stem = stemWeight === 0 ? NONE : this.vocabulary.stem(word, language);
-        if (stem !== NONE) tally.add(stem, stemWeight, bit);
-      }
-    }
+    const tally = new Tally(2 * Math.min(record.count, this.vocabulary.dictionary.size));
+    this.#forEachWord(record, (word, stem, position, { bit, wordWeight, stemWeight }) => {
+      tally.add(word, position, wordWeight, bit);
+      tally.length += wordWeight;
+      if (stem !== NONE) tally.add(stem, position, stemWeight, bit);
+    });
     return tally;
   }
 
+  #forEachWord(
+    { numbers, count }: WordRecord,
+    visit: (word: number, stem: number, position: number, field: TextField) => void,
+  ): void {
+    const language = LANGUAGES[numbers[0] as number] as Language;
+    let last: TextField | null = null;
+    for (let i = 1, position = 0; i < count; ) {
+      const field = this.fields[numbers[i + 1] as number] ?? fail('a value begins with its field');
+      if (field === last) position += VALUE_GAP;
+      last = field;
+      for (i += 2; i < count && numbers[i] !== VALUE_MARK; i++) {
+        const word = numbers[i] as number;
+        const stem = field.stemWeight === 0 ? NONE : this.vocabulary.stem(word, language);
+        visit(word, stem, ++position, field);
+      }
+    }
+  }
+
   #add(document: number, record: WordRecord, entry: number): void {
-    const { terms, fields, frequencies, count, length } = this.#tally(record);
+    const tally = this.#tally(record);
+    const { terms, frequencies, count, length } = tally;
+    let words = 0;
+    tally.beginPositions();
+    this.#forEachWord(record, (word, stem, position) => {
+      words++;
+      tally.addPosition(word, position);
+      if (stem !== NONE) tally.addPosition(stem, position);
+    });
     const revision = this.postings.revise(document, count);
     let highest = 0;
     for (let i = 0; i < count; i++) {
       const term = terms[i] as number;
       const frequency = frequencies[i] as number;
-      if (this.postings.add(term, revision, fields[i] as number, frequency) === 1) {
+      if (this.postings.add(revision, tally, i) === 1) {
         this.vocabulary.hold(term);
         this.terms++;
       }
@@ -236,6 +229,7 @@ export class TextIndex {
     this.totalNumbers += record.count;
     this.lengths.set(document, length);
     this.highestFrequencies.set(document, highest);
+    this.wordCounts.set(document, words);
     this.#counts.set(document, record.count);
     this.#weights.set(document, count * TERM_WEIGHT + record.count * NUMBER_WEIGHT);
   }
@@ -251,18 +245,6 @@ export class TextIndex {
       this.vocabulary.release(term);
       this.terms--;
       this.#lastRemovedAt = entry;
-    }
-  }
-
-  #notePairs(document: number, { numbers, count }: WordRecord): void {
-    this.#pairs.clear(document);
-    for (let i = 1, last = NONE; i < count; i++) {
-      const word = numbers[i] as number;
-      if (word === VALUE_MARK) i++;
-      else {
-        this.#pairs.add(document, last, word);
-        last = word;
-      }
     }
   }
 
@@ -282,17 +264,6 @@ export class TextIndex {
 /** As in Redis, frequencies are whole numbers, so a weight below 2 counts as 1. */
 function countOf(weight: number): number {
   return Math.min(Math.max(1, Math.floor(Math.fround(weight))), MAX_WEIGHT);
-}
-
-/** As in Redis, a pair may span two fields, but not two values of one. */
-function hasPair({ numbers, count }: WordRecord, first: number, second: number): boolean {
-  for (let i = 1, last = NONE, field = -1; i < count; i++) {
-    if (numbers[i] === second && last === first) return true;
-    if (numbers[i] !== VALUE_MARK) last = numbers[i] as number;
-    else if (numbers[++i] === field) last = NONE;
-    else field = numbers[i] as number;
-  }
-  return false;
 }
 
 function isSame(a: WordRecord, b: WordRecord): boolean {
