@@ -33,9 +33,8 @@ export class Highlighter {
   /** Returns a function that marks the first value at a source of this document. */
   of(document: number): (source: Pick<Source, 'identifier'>, value: string) => string {
     const hits = this.#matches.matcher.hitsIn(Int32Array.of(document));
-    hits?.moveTo(0);
-    const positions = new Set(hits?.positions(this.#matches.query.filter, true));
-    const words = hits?.words;
+    const positions = hits?.positionsAt(0, this.#matches.query.filter) ?? new Set();
+    const words = hits?.wordsAt(0);
     // By field: whether each of its words is marked.
     const marks: boolean[][] = [];
     for (let place = 0; place < (words?.count ?? 0); place++) {

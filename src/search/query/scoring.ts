@@ -6,7 +6,6 @@ import { Scratch } from '../tables/scratch.ts';
 import { temporary, temporaryCopy } from '../tables/workspace.ts';
 import type { Matcher } from './matcher.ts';
 import type { QueryOptions } from './options.ts';
-import { type Positions, spread } from './proximity.ts';
 import { estimate, type ScoreNode, scoreTree, termFilters } from './score-tree.ts';
 import { type Corpus, hyperbolicTangent, SCORERS, type Scorer } from './scorers.ts';
 import { combined, SparseSums } from './sparse-sums.ts';
@@ -157,18 +156,12 @@ export class Scoring {
       while (documents[place] !== measured[i]) place++;
       placesAmongMeasured[place] = i + 1;
     }
+    const filters = parts.map((part) => part.filter);
+    // In an index without words, every part counts as a match that has no position.
+    const withoutWords = Math.max(1, parts.length - 1);
     return (place) => {
-      if (placesAmongMeasured[place] === 0) return 1;
-      hits?.moveTo((placesAmongMeasured[place] as number) - 1);
-      const lists: Positions[] = [];
-      let matching = 0;
-      for (const part of parts) {
-        const positions = hits === null ? [] : hits.positions(part.filter, kind === 'and');
-        if (positions === null) continue;
-        matching++;
-        if (positions.length > 0) lists.push(positions);
-      }
-      return matching < 2 ? 1 : spread(lists) || matching - 1;
+      const among = (placesAmongMeasured[place] as number) - 1;
+      return among === -1 ? 1 : (hits?.spreadAt(among, filters, kind === 'and') ?? withoutWords);
     };
   }
 

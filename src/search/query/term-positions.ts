@@ -1,7 +1,7 @@
-import { NONE } from '../tables/column.ts';
 import { DocumentWords } from '../text/document-words.ts';
+import { mostPositions, readPositions } from '../text/posting-lists.ts';
 import type { TextIndex } from '../text/text-index.ts';
-import type { Positions } from './proximity.ts';
+import type { PositionStack } from './position-stack.ts';
 import {
   type Located,
   POSTING_STEPS,
@@ -54,22 +54,33 @@ export class TermPositions {
     return this.#words;
   }
 
-  /** Of the first of these terms that the document at this place has in their scope. Null: it has none. */
-  of(terms: TextTerms, place: number): Positions | null {
-    if (terms.count === 0) return null;
+  /** Adds the positions of the first term that the document at this place has in the scope, if it has any. */
+  push(terms: TextTerms, place: number, lists: PositionStack): boolean {
+    if (terms.count === 0) return false;
     let located = this.#located.get(terms);
     if (located === undefined) {
       located = this.#locate(terms);
       this.#located.set(terms, located);
     }
-    if (located === null) {
-      const words = this.wordsAt(place);
-      return terms.firstIn(words)?.places.map((one) => words.positions[one] as number) ?? null;
-    }
-    const term = located.terms[place] as number;
-    return term === NONE
-      ? null
-      : this.#index.postings.positions(term, located.offsets[place] as number);
+    if (located === null) return this.#pushFromRecord(terms, place, lists);
+    const rank = (located.ranks[place] as number) - 1;
+    if (rank === -1) return false;
+    const bytes = located.lists[rank] as Buffer;
+    const offset = located.offsets[place] as number;
+    const start = lists.reserve(mostPositions(bytes, offset));
+    lists.push(start, readPositions(bytes, offset, lists.numbers, start));
+    return true;
+  }
+
+  #pushFromRecord(terms: TextTerms, place: number, lists: PositionStack): boolean {
+    const words = this.wordsAt(place);
+    const places = terms.firstIn(words)?.places;
+    if (places === undefined) return false;
+    const start = lists.reserve(places.length);
+    let end = start;
+    for (const one of places) lists.numbers[end++] = words.positions[one] as number;
+    lists.push(start, end);
+    return true;
   }
 
   #locate(terms: TextTerms): Located | null {

@@ -28,9 +28,11 @@ export interface Kept {
 
 /** For each of some documents, the posting of the first term that it has in the scope. */
 export interface Located {
-  /** {@link NONE} for a document that has none. */
-  readonly terms: Int32Array;
+  /** The rank of that term, plus 1; 0 for a document that has none. */
+  readonly ranks: Int32Array;
   readonly offsets: Int32Array;
+  /** By rank: the memory of its postings. */
+  readonly lists: readonly Buffer[];
 }
 
 /** By document: not 0 while it is in a list that is being worked on. */
@@ -193,7 +195,7 @@ export class TextTerms {
   /** It charges nothing, and keeps no list. Null: the postings cannot tell what is in the scope. */
   locate(documents: Int32Array, lastId: number): Located | null {
     if (this.#needsRecords) return null;
-    const terms = temporary(Int32Array, documents.length);
+    const ranks = temporary(Int32Array, documents.length);
     const offsets = temporary(Int32Array, documents.length);
     const places = markScratch.take(lastId + 1);
     for (let i = 0; i < documents.length; i++) places[documents[i] as number] = i + 1;
@@ -203,12 +205,12 @@ export class TextTerms {
       for (let i = 0; i < found.count; i++) {
         const place = (places[found.documents[i] as number] as number) - 1;
         if (place === -1) continue;
-        terms[place] = id;
+        ranks[place] = rank + 1;
         offsets[place] = found.offsets[i] as number;
       }
     }
     for (let i = 0; i < documents.length; i++) places[documents[i] as number] = 0;
-    return { terms, offsets };
+    return { ranks, offsets, lists: Array.from(this.ids, (id) => this.#index.postings.bytes(id)) };
   }
 
   #read(id: number, rank: number): Occurrences {

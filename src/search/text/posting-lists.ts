@@ -21,7 +21,7 @@ const SHORT_LIST_BYTES = 1024;
 export interface Occurrences {
   readonly documents: Int32Array;
   readonly frequencies: Int32Array;
-  /** Where {@link PostingLists.positions} finds those of each. */
+  /** Where {@link readPositions} finds the positions of each. */
   readonly offsets: Int32Array;
   readonly count: number;
 }
@@ -161,18 +161,9 @@ export class PostingLists {
     return { documents, frequencies, offsets, count };
   }
 
-  /** Where the term stands in one document, ascending. The offset is valid until any list changes. */
-  positions(term: number, offset: number): number[] {
-    const bytes = this.#lists.bytes(term);
-    const size = varintAt(bytes, offset);
-    const positions: number[] = [];
-    for (let at = offset + varintBytes(size), end = at + size, position = 0; at < end; ) {
-      const step = varintAt(bytes, at);
-      at += varintBytes(step);
-      position += step;
-      positions.push(position);
-    }
-    return positions;
+  /** The memory that the offsets of a term refer to. Both are valid until any list changes. */
+  bytes(term: number): Buffer {
+    return this.#lists.bytes(term);
   }
 
   /** In place: the distance over two postings takes no more bytes than both did. */
@@ -203,6 +194,32 @@ export class PostingLists {
     this.#terms.set(term, LAST, last);
     this.#terms.set(term, DEAD, 0);
   }
+}
+
+/** The posting at this offset has at most so many positions. */
+export function mostPositions(bytes: Buffer, offset: number): number {
+  return varintAt(bytes, offset);
+}
+
+/** Writes the positions of the posting at this offset, ascending. Returns where they end. */
+export function readPositions(
+  bytes: Buffer,
+  offset: number,
+  into: Int32Array,
+  start: number,
+): number {
+  const size = varintAt(bytes, offset);
+  let filled = start;
+  for (let at = offset + varintBytes(size), end = at + size, position = 0; at < end; ) {
+    let byte = bytes[at++] as number;
+    position += byte & 0x7f;
+    for (let shift = 7; byte >= 0x80; shift += 7) {
+      byte = bytes[at++] as number;
+      position += (byte & 0x7f) << shift;
+    }
+    into[filled++] = position;
+  }
+  return filled;
 }
 
 /** Returns where they end. Most are so few that `Buffer.copy` would take longer to begin. */

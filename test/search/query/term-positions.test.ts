@@ -2,6 +2,7 @@ import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
 import { Budget } from '../../../src/budget/budget.ts';
 import { indexesOf } from '../../../src/search/contents/indexes.ts';
+import { PositionStack } from '../../../src/search/query/position-stack.ts';
 import { exactly } from '../../../src/search/query/syntax.ts';
 import { TermPositions } from '../../../src/search/query/term-positions.ts';
 import { TextTerms } from '../../../src/search/query/text-terms.ts';
@@ -25,7 +26,12 @@ function termsOf(index, pattern, scope = null): TextTerms {
 function positionsIn(t, index, terms: TextTerms, documents: Int32Array) {
   const positions = new TermPositions(index.text, documents, index.keys.lastId);
   const reads = t.capture(positions, 'wordsAt', positions.wordsAt);
-  const found = Array.from(documents, (_, place) => positions.of(terms, place));
+  const found = Array.from(documents, (_, place) => {
+    const lists = new PositionStack();
+    return positions.push(terms, place, lists)
+      ? [...lists.numbers.subarray(0, lists.ends[0])]
+      : null;
+  });
   return { found, records: reads().length };
 }
 
