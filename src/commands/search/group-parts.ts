@@ -19,7 +19,6 @@ import { Matches } from '../../search/query/matches.ts';
 import type { QueryOptions } from '../../search/query/options.ts';
 import type { Statistics } from '../../search/query/statistics.ts';
 import { SearchRead } from '../../search/search-read.ts';
-import { inWorkspace } from '../../search/tables/workspace.ts';
 import type { DataCommand, RunContext } from '../command.ts';
 import { bringUpToDate, currentIndex } from './access.ts';
 import { catalogVersion, resolveIndex } from './catalog.ts';
@@ -65,7 +64,8 @@ function answer(context: RunContext, { read, wantsStatistics }: Part): object | 
       isWanted(query) ? new Matches(index, query, context).statistics() : null,
     );
   if (wantsStatistics) return { ...head, statistics: own(({ scores }) => scores !== 'unused') };
-  const part = { ...head, ...inWorkspace(() => read.part(index, context)) };
+  const { workspace } = indexesOf(context.keyspace);
+  const part = { ...head, ...workspace.run(() => read.part(index, context)) };
   return read.queries.some(showsScores) ? { ...part, statistics: own(showsScores) } : part;
 }
 

@@ -1,8 +1,8 @@
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { Reply } from '../../resp/reply.ts';
+import { indexesOf } from '../../search/contents/indexes.ts';
 import { refuse } from '../../search/errors.ts';
 import type { IndexRead } from '../../search/index-read.ts';
-import { inWorkspace } from '../../search/tables/workspace.ts';
 import type { Command, DataCommand, RunContext } from '../command.ts';
 import { currentIndex, requireAllKeys } from './access.ts';
 import { levelledCommand, searchCommand } from './declare.ts';
@@ -25,7 +25,7 @@ const ON_CONTENTS = { kind: 'read', flags: ['readonly'], usesIndex: 'contents', 
 function run(context: RunContext, read: IndexRead): Reply {
   requireAllKeys(context.keyspace, read.command.toUpperCase());
   const index = currentIndex(context, read) ?? refuse(read.unknownIndex);
-  return inWorkspace(() => read.reply(index, context));
+  return indexesOf(context.keyspace).workspace.run(() => read.reply(index, context));
 }
 
 const ftSearch: DataCommand = levelledCommand({

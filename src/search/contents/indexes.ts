@@ -2,6 +2,7 @@ import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
 import { storedText } from '../../keyspace/string/stored-text.ts';
 import { catalogVersion, namesOf, resolveIndex } from '../catalog.ts';
 import { INDEX } from '../item-names.ts';
+import { Workspace } from '../tables/workspace.ts';
 import { type Build, renewedBuilds } from './builds.ts';
 import { IndexMemory } from './footprint.ts';
 import { PrefixTable } from './prefix-table.ts';
@@ -19,13 +20,15 @@ class Indexes {
   /** Null: it has not been needed since the indexes changed. */
   #table: PrefixTable | null = null;
   readonly memory: IndexMemory = new IndexMemory();
+  /** It is left out of `maxmemory`, since no eviction would free it. */
+  readonly workspace: Workspace = new Workspace();
 
   constructor(keyspace: Keyspace) {
     this.#keyspace = keyspace;
   }
 
   get bytes(): number {
-    return this.memory.bytes;
+    return this.memory.bytes + this.workspace.bytes;
   }
 
   /** About how many used bytes the indexes free when this key of database 0 is deleted. */
@@ -87,6 +90,7 @@ class Indexes {
       footprint.countIn(null);
     }
     this.#byName.clear();
+    this.workspace.free();
     this.#table = null;
     this.#builds = [];
     this.#seen = null;
@@ -102,7 +106,10 @@ class Indexes {
     old?.footprint.countIn(null);
     this.#byName.get(name)?.footprint.countIn(this.memory);
     this.#table = null;
-    if (old !== undefined) this.#listen(old.db);
+    if (old !== undefined) {
+      this.#listen(old.db);
+      this.workspace.free();
+    }
     this.#listen(this.#keyspace.database(0));
     return true;
   }

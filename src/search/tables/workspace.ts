@@ -16,20 +16,37 @@ interface ArrayType<T> {
   new (buffer: ArrayBuffer, offset: number, length: number): T;
 }
 
-let memory: ArrayBuffer = new ArrayBuffer(0);
-/** The bytes that the running search has asked for. Null: none is running. */
-let wanted: number | null = null;
+const NO_MEMORY: ArrayBuffer = new ArrayBuffer(0);
 
-/** Runs a search. No {@link temporary} array may outlive it. */
-export function inWorkspace<T>(search: () => T): T {
-  assert(wanted === null, 'one search runs at a time');
-  wanted = 0;
-  try {
-    return search();
-  } finally {
-    if (Math.min(wanted, MAX_BYTES) > memory.byteLength)
-      memory = new ArrayBuffer(Math.min(2 * wanted, MAX_BYTES));
-    wanted = null;
+/** The memory of the running search. Null: none is running. */
+let memory: ArrayBuffer | null = null;
+/** The bytes that it has asked for. */
+let wanted = 0;
+
+/** The indexes of a keyspace have one, which counts as their memory. */
+export class Workspace {
+  #memory: ArrayBuffer = NO_MEMORY;
+
+  get bytes(): number {
+    return this.#memory.byteLength;
+  }
+
+  /** Runs a search. No {@link temporary} array may outlive it. */
+  run<T>(search: () => T): T {
+    assert(memory === null, 'one search runs at a time');
+    memory = this.#memory;
+    wanted = 0;
+    try {
+      return search();
+    } finally {
+      memory = null;
+      if (Math.min(wanted, MAX_BYTES) > this.bytes)
+        this.#memory = new ArrayBuffer(Math.min(2 * wanted, MAX_BYTES));
+    }
+  }
+
+  free(): void {
+    this.#memory = NO_MEMORY;
   }
 }
 
@@ -52,7 +69,7 @@ export function temporaryCopy(numbers: Int32Array, count: number = numbers.lengt
 
 function reused<T>(type: ArrayType<T>, length: number): T | null {
   const bytes = Math.ceil((length * type.BYTES_PER_ELEMENT) / ALIGNMENT) * ALIGNMENT;
-  if (wanted === null || bytes < LEAST_BYTES) return null;
+  if (memory === null || bytes < LEAST_BYTES) return null;
   wanted += bytes;
   return wanted > memory.byteLength ? null : new type(memory, wanted - bytes, length);
 }

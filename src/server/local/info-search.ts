@@ -33,12 +33,14 @@ export function searchIndexes(source: InfoSource): Fields {
 export function searchMemory(source: InfoSource): Fields {
   const sizes = each(source, ({ footprint }) => footprint.usedBytes);
   const reusable = each(source, ({ footprint }) => footprint.reusableBytes);
+  const { replica } = source.node;
+  const workspace = replica === null ? 0 : indexesOf(replica.keyspace).workspace.bytes;
   return [
     ...withMegabytes('search_used_memory_indexes', sum(sizes)),
     ...withMegabytes('search_smallest_memory_index', sizes.length === 0 ? 0 : Math.min(...sizes)),
     ...withMegabytes('search_largest_memory_index', Math.max(0, ...sizes)),
     ['search_used_memory_vector_index', sum(each(source, ({ vectorBytes }) => vectorBytes))],
-    ['search_reusable_memory_indexes', sum(reusable)],
+    ['search_reusable_memory_indexes', sum(reusable) + workspace],
   ];
 }
 

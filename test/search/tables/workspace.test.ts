@@ -1,5 +1,7 @@
 import t from 'tap';
-import { inWorkspace, temporary, temporaryCopy } from '../../../src/search/tables/workspace.ts';
+import { temporary, temporaryCopy, Workspace } from '../../../src/search/tables/workspace.ts';
+
+const workspace = new Workspace();
 
 /** Returns the distinct values of each array, after all of them were written. */
 function search() {
@@ -12,14 +14,14 @@ function search() {
 }
 
 t.test('searches share memory, and each array is clean and apart from the others', async (t) => {
-  const runs = [1, 2, 3].map(() => inWorkspace(search));
+  const runs = [1, 2, 3].map(() => workspace.run(search));
   for (const { values } of runs) t.same(values, [[0], [1], [2], [3]]);
   t.ok(runs[1].buffer === runs[2].buffer);
 });
 
 t.test('an array from outside a search stays as it is, also after one that fails', async (t) => {
-  t.throws(() => inWorkspace(() => JSON.parse('{')));
+  t.throws(() => workspace.run(() => JSON.parse('{')));
   const lasting = temporary(Int32Array, 5000).fill(7);
-  inWorkspace(search);
+  workspace.run(search);
   t.same([...new Set(lasting)], [7]);
 });

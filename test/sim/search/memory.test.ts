@@ -51,6 +51,22 @@ t.test('used memory has the indexes, until they are dropped', async (t) => {
 });
 
 t.test(
+  'the memory that searches reuse is in the accounts, until the index is dropped',
+  async (t) => {
+    const { cluster, call, figure, fill } = start(1);
+    fill(0, 500);
+    const indexes = indexesOf(cluster.leader().server.node.replica.keyspace);
+    const [used, held] = [figure('used_memory'), indexes.bytes];
+    call('FT.SEARCH i all');
+    const reusable = figure('search_reusable_memory_indexes');
+    t.ok(reusable > 500 * 8, `${reusable} bytes`);
+    t.same([figure('used_memory'), indexes.bytes], [used, held + reusable]);
+    call('FT.DROPINDEX i');
+    t.same([figure('search_reusable_memory_indexes'), indexes.bytes], [0, 0]);
+  },
+);
+
+t.test(
   'writes get OOM when keys and indexes reach maxmemory, and deletions make room',
   async (t) => {
     const { connect, call, figure, fill, limit } = start(2);
