@@ -1,6 +1,6 @@
 /**
  * Full-text search beside Redis 8 with RediSearch, each in one process that syncs every write: CPU time and
- * memory with KEYS hashes of WORDS words, and with a tenth. MODULE=path of the module; without it, balsa alone.
+ * memory with KEYS hashes of WORDS words, and with a tenth. MODULE=path of the module, or balsa alone.
  */
 import { equal } from 'node:assert';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -4,8 +4,8 @@ import { temporary } from '../tables/workspace.ts';
 const FIRST_LENGTH = 256;
 
 /**
- * Lists of positions in one document, each ascending, for the parts of a query. They share an array, since one
- * for each part and document would cost more than the work on it.
+ * Lists of positions in one document, each ascending, for the parts of a query. They share an array, since
+ * one for each part and document would cost more than the work on it.
  */
 export class PositionStack {
   /** List `i` is these numbers from `starts[i]` up to `ends[i]`. */
@@ -50,7 +50,7 @@ export class PositionStack {
     this.#merge(first, middle);
   }
 
-  /** The union takes the room of both. It cannot overtake the later list, so only the first is copied aside. */
+  /** The union takes the room of both. It never overtakes the later list, so only the first is copied. */
   #merge(into: number, later: number): void {
     let i = this.reserve(this.lengthOf(into));
     const { numbers, starts, ends } = this;

@@ -13,12 +13,12 @@ import {
 /** The steps for noting where a document's posting is, and the most such notes at a time. */
 const LOCATING_STEPS = 10;
 const MAX_LOCATED = 8_000_000;
-/** Postings may take so many times the steps of the records, since those also need the stems of their words. */
+/** Postings may take so many times the steps of the records, which also have to look up stems. */
 const RECORD_FACTOR = 2;
 
 /**
- * Finds where terms stand in some documents: in their postings or, if those are many and the documents few, in
- * the records. A search is charged for the records either way, and the postings never take much longer.
+ * Finds where terms stand in some documents: in their postings or, if those are many and the documents few,
+ * in the records. A search is charged for the records either way, and the postings never take much longer.
  */
 export class TermPositions {
   /** The charge for reading all of their records. */

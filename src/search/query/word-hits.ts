@@ -99,8 +99,8 @@ export class WordHits {
   }
 
   /**
-   * Returns whether the present document matches, which `isMatch` may already say. If it does so by words, their
-   * positions are added as one list. Of the terms that fit a pattern, only the first counts, as in Redis.
+   * Returns whether the present document matches, which `isMatch` may already say. The positions of its
+   * matching words are added as one list. Of the terms that fit a pattern, the first counts, as in Redis.
    */
   #push(filter: Filter, isMatch: boolean): boolean {
     const lists = this.#lists;
@@ -133,7 +133,7 @@ export class WordHits {
     return matches;
   }
 
-  /** Each that matches adds a list, even an empty one. The charge for merging them depends on their number. */
+  /** Each that matches adds a list, even an empty one. The charge for merging depends on their number. */
   #pushAlternatives(parts: readonly Filter[]): boolean {
     const lists = this.#lists;
     const first = lists.count;

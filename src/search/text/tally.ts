@@ -21,7 +21,7 @@ export class Tally {
   readonly terms: Int32Array;
   readonly frequencies: Int32Array;
   readonly fields: Int32Array;
-  /** The positions of a term are so many bytes, which end there. Each is a varint of its step from the last. */
+  /** The positions of a term are so many bytes, which end there. Each is a varint of its distance. */
   readonly positionSizes: Int32Array;
   readonly positionEnds: Int32Array;
   positions: Buffer = NO_BYTES;

@@ -11,7 +11,7 @@ import { WordReader } from './word-reader.ts';
 
 /** In the record of a document, this precedes the number of a field, which the words of one value follow. */
 export const VALUE_MARK = 0;
-/** So many positions lie between two values of one field, as of a JSON array, so that no phrase spans them. */
+/** So many positions lie between two values of a field, as of a JSON array, so that no phrase spans them. */
 export const VALUE_GAP = 99;
 /** Postings have a bit for each field before this one, and one for all others. */
 export const SHARED_BIT = 27;
