@@ -59,6 +59,15 @@ class Subscriber {
 
 const newSubscribers = (): Map<Node, Subscriber> => new Map();
 
+/** Until a leader records new addresses, a witness may have the one that the log gives a data member. */
+function isKnownWitness({ replica }: Node, other: Node | undefined): boolean {
+  if (other?.isWitness !== true) return false;
+  const listed = replica?.raft.configuration.members.filter(
+    ({ host }) => host === other.address.host,
+  );
+  return listed?.some(({ isWitness }) => isWitness) === true;
+}
+
 async function findAndWrite(run: Run, random: Prng, node: Node): Promise<void> {
   const { group } = node;
   const [start, leader] = [run.now, group?.leader];
@@ -67,7 +76,7 @@ async function findAndWrite(run: Run, random: Prng, node: Node): Promise<void> {
     ? run.fleet.nodes.find(({ at }) => at === found.join(':'))
     : undefined;
   const isSettled = node.isVoter && leader === group?.leader && isUndisturbed(run, start);
-  if (master?.isWitness || (isSettled && master !== leader))
+  if (isKnownWitness(node, master) || (isSettled && master !== leader))
     run.fail('status', `the Sentinel port of ${node.name} names ${found}, but ${leader?.at} leads`);
   const tag = pick(
     random,
