@@ -30,7 +30,7 @@ export class Pause implements LocalPause {
   #holdsReads = false;
   #holdsProxied = false;
   #isSparing = false;
-  /** The clients that were connected when this node began to hold commands for its stop; null: it does not. */
+  /** The clients that were connected when the hold for a stop began; null: there is none. */
   #beforeStop: ReadonlySet<Session> | null = null;
 
   constructor(world: Pick<World, 'timers' | 'clock'>, release: () => void) {
