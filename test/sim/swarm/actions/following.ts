@@ -1,5 +1,6 @@
 /** A group follows a server under load, and takes over from it. The source is a balsa or a Redis. */
 import type { Prng } from '../../../../src/base/prng.ts';
+import { followState } from '../../../../src/commands/follow/state.ts';
 import { feedValue, Mixer } from '../../../../src/keyspace/digest.ts';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
 import { typeName } from '../../../../src/keyspace/value.ts';
@@ -62,11 +63,16 @@ async function write(run: Run, random: Prng, node: Node, prefix: string, isOver:
   return rounds;
 }
 
+/** When another group is told to follow a balsa, that becomes the source of all groups. */
+function follows(leader: Node | undefined, host: string): boolean {
+  return Boolean(leader?.replica) && followState(leader.replica.keyspace)?.host === host;
+}
+
 async function cutOver(run: Run, group: Group, source: Node, prefix: string): Promise<void> {
   const { leader } = group;
   const tag = prefix.charAt(1);
   const era = run.keys.prefix(tag);
-  if (leader?.replica?.keyspace.isFollowing !== true) return;
+  if (!follows(leader, source.address.host)) return;
   const { value, start } = await run.ask(leader, 'REPLICAOF', 'NO', 'ONE');
   if (value !== 'OK' || leader.replica === null || source.replica === null) return;
   // Its clock may expire more than the source's; an import or a move may have taken the keys.
@@ -88,7 +94,7 @@ async function followRedis(run: Run, random: Prng, group: Group, tag: string): P
   await writing;
   const { leader } = group;
   const era = run.keys.prefix(tag);
-  if (asked?.error !== '' || leader?.replica?.keyspace.isFollowing !== true) return;
+  if (asked?.error !== '' || !follows(leader, source.host)) return;
   if ((await run.ask(leader, 'REPLICAOF', 'NO', 'ONE')).value !== 'OK') return;
   for (const [key, fields] of source.fields) {
     const { value, error } = await run.ask(leader, 'HKEYS', key);
