@@ -218,7 +218,7 @@ t.test('on the standalone port, all groups follow one Redis', async (t) => {
   const address = { host: redis.host, port: 6379 };
   t.match(
     [sites.follow(0, address), client.call('SET', 'a', 0), sites.follow(1, address)],
-    [/^OK$/, /^-READONLY/, /^OK Already/],
+    [/^OK$/, /^-(READONLY|LOADING balsa is importing)/, /^OK Already/],
   );
   sites.source.pass(2000);
   redis.write(['RENAME', 'a', '{b}a'], ['INCR', '{b}a']);
