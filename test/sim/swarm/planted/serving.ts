@@ -19,13 +19,13 @@ const BANK = {
 };
 
 /** Each group's feed is cut where it ends, without regard to transactions. */
-function unevenCut(reader: string): Bug {
+function unevenCut(reader: string, seed: number): Bug {
   function push(original, ...args): void {
     original(...args);
     for (const block of this.blocks.toArray())
       if (block.tie?.kind === 'decide' || block.tie?.kind === 'commit') block.tie = undefined;
   }
-  const outline = { ...BANK, clients: [reader], steps: times(6, 'lag', 'move') };
+  const outline = { ...BANK, seed, clients: [reader], steps: times(6, 'lag', 'move') };
   return {
     method: [GroupFeed, 'push', push],
     caught: [inScenario(outline), new RegExp(`^history: .*the ${reader}`)],
@@ -126,8 +126,8 @@ export const SERVING_BUGS: Bugs = {
     method: [Ledger, 'inquire', () => false],
     caught: [inScenario({ ...BANK, steps: times(4, 'crash') }), /^history: Bank/],
   },
-  'uneven-cut-in-standby': unevenCut('standby'),
-  'uneven-cut-in-archive': unevenCut('archive'),
+  'uneven-cut-in-standby': unevenCut('standby', 6),
+  'uneven-cut-in-archive': unevenCut('archive', 1),
   'locks-keep-nothing-out': {
     method: [Ledger, 'conflict', () => undefined],
     caught: [inScenario({ ...BANK, steps: times(8, 'status') }), /^history: Bank/],
