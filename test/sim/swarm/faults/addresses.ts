@@ -129,7 +129,10 @@ export const readdress: Feature = {
         if (run.isCalming) calmAt = Math.min(calmAt, run.now);
         if (run.now > calmAt + FOUND_WITHIN)
           return run.fail('recovery', `servers that have moved (${kind}) do not find each other`);
-        if (kind === 'all' || strandsWitness || isStranger) await introduce(run, random, nodes);
+        // The server that has stayed may have been replaced before the others could ask it.
+        const hasNoneStayed =
+          kind === 'all' || (kind === 'all but one' && !stays.isVoter && run.isCalming);
+        if (hasNoneStayed || strandsWitness || isStranger) await introduce(run, random, nodes);
       } while (!(await run.tasks.until(() => areFound(run) && haveStarted(), 5000, 100)));
     });
     for (const end of ends) end();
