@@ -86,7 +86,7 @@ export class NodeFacts implements GateFacts {
 
   isForOtherGroups(command: Command, session: Session, args: Args): boolean {
     const slots = this.#server.node.replica?.keyspace.slots;
-    if (!slots || command.kind === 'read' || session.transport.kind !== 'socket') return false;
+    if (!slots || command.kind === 'read' || session.transport.kind === 'own') return false;
     const keys = keysOfCommand(command, args, session.transaction?.db ?? session.db);
     return keys.length > 0 && !keys.some(({ db, key }) => slots.serves(slots.slotOf(db, key)));
   }

@@ -339,3 +339,21 @@ t.test('tools do not take a restored group that is not linked yet for the whole'
     });
   }),
 );
+
+t.test(
+  "a write that waits while its slot moves is not refused for the old group's memory",
+  async (t) => {
+    const { s, connect } = threeGroups(1, [1, 1, 1]);
+    const old = s.leader(1);
+    const writer = connect(s.leader(0));
+    writer.call('SET', 'c', 1);
+    s.must(old, 'CLIENT', 'PAUSE', 1000, 'WRITE');
+    writer.send('SET', 'c', 2);
+    s.pass(50);
+    s.must(old, 'RAFT.SLOTS', 'MOVE', s.id(2), 7365);
+    s.must(old, 'CONFIG', 'SET', 'maxmemory', 1);
+    t.same(writer.heard, []);
+    t.equal(writer.next(), 'OK');
+    t.equal(writer.call('GET', 'c'), '2');
+  },
+);
