@@ -126,7 +126,7 @@ export class Admin implements RaftAdmin {
     const timeout = REPLAY_ELECTIONS * settings.raftElectionTimeout;
     const wanted =
       id === NO_NODE ? this.#server.status.leaderReturn.successor(replica) : asNodeId(id);
-    const request = { world, raft: replica.raft, wanted, timeout };
+    const request = { world, settings, raft: replica.raft, wanted, timeout };
     awaitSuccessor(request, (target) => {
       this.#transferTo(replica, target, done);
       this.#server.touch();

@@ -92,7 +92,7 @@ export class Shutdown {
     // The other half is for the transfer and the last replies.
     const timeout = (settings.shutdownTimeout * 1000) / 2;
     const wanted = this.#server.status.leaderReturn.successor(replica);
-    const request = { world, raft: replica.raft, wanted, timeout };
+    const request = { world, settings, raft: replica.raft, wanted, timeout };
     this.#successorWait = awaitSuccessor(request, (target) => this.#transfer(replica, target));
   }
 
