@@ -1,5 +1,6 @@
 import t from 'tap';
 import { isError } from '../../../src/resp/reply.ts';
+import { LockQueue } from '../../../src/server/groups/cross-group/lock-queue.ts';
 import { threeGroups } from './three-groups.ts';
 
 const LAG = 200;
@@ -7,8 +8,8 @@ const ON_THREE_GROUPS = ['MSET', 'a', '1', 'b', '1', 'c', '1'];
 const ON_TWO_GROUPS = ['MSET', 'a', '1', 'b', '1'];
 
 /** Runs clients without pauses, some at a follower that hears everything late. Returns the waits of each. */
-function contend(t, { far, near }) {
-  const { s, follower } = threeGroups(1);
+function contend(t, { far, near, options = [] }) {
+  const { s, follower } = threeGroups(1, [3, 1, 1], options);
   const { simulation } = s;
   const { network } = simulation;
   const distant = follower();
@@ -54,3 +55,22 @@ t.test('a transaction keeps its place through its attempts and groups', async (t
   const { far } = contend(t, { far: [...Array(4).fill(ON_TWO_GROUPS), ON_THREE_GROUPS], near: [] });
   t.ok(far.at(-1).count > 0, JSON.stringify(far));
 });
+
+for (const level of [3, 4]) {
+  t.test(`parts name their round trip and age only from level 4 on: level ${level}`, async (t) => {
+    const heads = [];
+    const { appended } = LockQueue.prototype;
+    t.teardown(() => Object.assign(LockQueue.prototype, { appended }));
+    LockQueue.prototype.appended = function (replica, part) {
+      heads.push(part.head);
+      appended.call(this, replica, part);
+    };
+    const options = ['--raft.max-feature-level', `${level}`];
+    contend(t, { far: [ON_TWO_GROUPS], near: [ON_TWO_GROUPS], options });
+    t.ok(heads.length > 0);
+    t.equal(
+      heads.some(({ roundTrip, age }) => roundTrip > 0 || age > 0),
+      level === 4,
+    );
+  });
+}

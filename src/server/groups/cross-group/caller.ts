@@ -22,6 +22,7 @@ import { listIn, textIn } from '../calls/own-commands.ts';
 import type { GroupsHost } from '../host.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
 import { GROUP_GONE } from '../proxy/policy.ts';
+import type { SlotStore } from '../slot-store.ts';
 import { Contacts } from './contacts.ts';
 import { ANY_INDEX } from './read-round.ts';
 import { type GroupAnswer, type GroupPart, OWN_READ, type Steps, type Word } from './work.ts';
@@ -30,6 +31,7 @@ import { type GroupAnswer, type GroupPart, OWN_READ, type Steps, type Word } fro
 const FORGOTTEN_SHARE = 0.01;
 /** Milliseconds. A part of a younger command does not name its age, which keeps its entry short. */
 const LEAST_AGE = 20;
+const NO_PRIORITY: Priority = { roundTrip: 0, age: 0 };
 const SENT: GroupAnswer = { status: 'ok', replies: [] };
 
 export const LEVEL_TOO_LOW: ErrorReply = new ErrorReply(
@@ -42,6 +44,7 @@ export type Principal = PendingReply | 'node' | 'recovery';
 
 type PartCall = Extract<Call<GroupPart>, { part: GroupPart }>;
 type Sending = Required<Pick<PartHead, 'protocol' | 'isChained' | 'isTimed' | 'roundTrip' | 'age'>>;
+type Priority = Pick<Sending, 'roundTrip' | 'age'>;
 
 interface SendOptions {
   /** The session of earlier calls that this one must follow, and run only if they have. */
@@ -53,6 +56,7 @@ interface SendOptions {
 /** Sends the calls of the commit protocol to the leaders of the groups. */
 export class Caller {
   readonly #host: GroupsHost;
+  readonly #store: SlotStore;
   readonly #sessions: GroupSessions;
   readonly #commands: ReadonlyMap<string, DataCommand>;
   /** By home. */
@@ -61,8 +65,9 @@ export class Caller {
   lentBytes = 0;
   readonly contacts: Contacts;
 
-  constructor(host: GroupsHost, sessions: GroupSessions) {
+  constructor(host: GroupsHost, store: SlotStore, sessions: GroupSessions) {
     this.#host = host;
+    this.#store = store;
     this.#sessions = sessions;
     this.contacts = new Contacts(host.settings.enableAdvanceTime);
     this.#commands = new Map(
@@ -137,15 +142,13 @@ export class Caller {
     // Chained parts are alone in their transactions, and spare their group the work of telling its time.
     const isTimed = 'part' in call && chain === undefined && call.part.letsExpire !== true;
     const askedAt = this.#host.now();
-    const age = Math.floor(askedAt - (startedAt ?? askedAt));
     const words =
       'part' in call
         ? partWords(call, {
             protocol: client?.protocol ?? 2,
             isChained: chain !== undefined,
             isTimed,
-            roundTrip: this.#roundTripOf(call),
-            age: age < LEAST_AGE ? 0 : age,
+            ...this.#priorityOf(call, Math.floor(askedAt - (startedAt ?? askedAt))),
           })
         : outcomeWords(call, principal);
     const command = this.#commands.get(words[0] as string) as DataCommand;
@@ -170,10 +173,15 @@ export class Caller {
     this.#sessions.send(request, answered, chain);
   }
 
-  /** A lock lasts for calls to its own group and to the home. */
-  #roundTripOf(call: PartCall): number {
-    const toHome = call.kind === 'prepare' ? this.contacts.roundTrip(call.home) : 0;
-    return Math.max(this.contacts.roundTrip(call.group), toHome);
+  /** What orders the part among those that wait for locks. A log below feature level 4 never has it. */
+  #priorityOf(call: PartCall, age: number): Priority {
+    const { contacts } = this;
+    // A group names its cluster from that level on.
+    if (this.#store.routes?.group(call.group)?.cluster === undefined) return NO_PRIORITY;
+    // A lock lasts for calls to its own group and to the home.
+    const toHome = call.kind === 'prepare' ? contacts.roundTrip(call.home) : 0;
+    const roundTrip = Math.max(contacts.roundTrip(call.group), toHome);
+    return { roundTrip, age: age < LEAST_AGE ? 0 : age };
   }
 
   #note({ kind, group, part }: PartCall, answer: GroupAnswer, askedAt: number): void {

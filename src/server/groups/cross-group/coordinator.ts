@@ -59,7 +59,7 @@ export class Coordinator implements Cluster, Destination {
 
   constructor(host: GroupsHost, others: CoordinatorParts, sessions: GroupSessions) {
     const { store } = others;
-    const caller = new Caller(host, sessions);
+    const caller = new Caller(host, store, sessions);
     const timeout = (): number => host.settings.raftProxyResponseTimeout;
     this.#host = host;
     this.#others = others;
