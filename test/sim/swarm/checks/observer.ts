@@ -198,15 +198,22 @@ function largestEntry(log: Log): number {
   return largest;
 }
 
-/** A locked key has expired by the clock of another group, which is ahead by less than a second. */
+/**
+ * A locked key has expired at its transaction's time, which its group has yet to reach. That time is the
+ * latest of the clocks that count as equal to the home's. It is translated for the other groups.
+ */
 function awaitsClock(groups: readonly Group[]): boolean {
-  const leaders = groups.flatMap(({ leader }) => leader?.replica ?? []);
-  const times = leaders.map(({ clock }) => clock.read());
-  return leaders.some(({ keyspace }, i) => {
-    const ahead = times.filter((time) => time > times[i] + POLL && time < times[i] + MAX_SKEW);
-    const locks = [...keyspace.crossGroup.ledger.locks.values()];
-    return locks.some(({ until }) => until <= Math.max(...ahead));
-  });
+  const led = groups.filter(({ leader }) => leader?.replica);
+  const times = new Map(led.map(({ id, leader }) => [id, leader.replica.clock.read()]));
+  return led.some(({ id, leader }) =>
+    [...leader.replica.keyspace.crossGroup.ledger.locks.values()].some(({ home, until }) => {
+      const [own, atHome] = [times.get(id), times.get(home)];
+      const countsAsEqual = (time: number): boolean => Math.abs(time - atHome) <= MAX_SKEW;
+      const latest = Math.max(...[...times.values()].filter(countsAsEqual));
+      const due = countsAsEqual(own) ? latest : latest + own - atHome;
+      return due > own + POLL && until <= due;
+    }),
+  );
 }
 
 function hasFullLedger({ leader }: Group): boolean {
