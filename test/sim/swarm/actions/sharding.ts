@@ -194,7 +194,8 @@ async function shardAlone(run: Run, random: Prng, group: Group): Promise<void> {
   if (guest === undefined || group.leader === undefined) return;
   await run.ask(group.leader, 'RAFT.SLOTS', 'LINK', guest.at);
   await run.sleep(anyScale(random, 1, 1500));
-  await run.ask(guest, 'CLUSTER', 'RESET');
+  // `cluster balance` may have made it a member meanwhile, and then a reset would remove that.
+  if (guest.isEmpty) await run.ask(guest, 'CLUSTER', 'RESET');
   for (const { id, status } of group.slots?.state.groups ?? []) {
     if (status === 'guest' && group.leader) await run.ask(group.leader, 'RAFT.SLOTS', 'FORGET', id);
   }

@@ -1,6 +1,7 @@
 import type { Replica } from '../../../../src/replica/replica.ts';
 import type { LogSpace } from '../../../../src/replica/space/log-space.ts';
 import { SNAPSHOTS_FAIL } from '../../../../src/replica/space/verdict.ts';
+import { awaitsIntroduction } from '../../../../src/slots/directory.ts';
 import { rangeAt } from '../../../../src/slots/ranges.ts';
 import { SCRIPTS } from '../clients/family-scripts.ts';
 import type { Result, Words } from '../connection.ts';
@@ -185,11 +186,15 @@ export function knows({ slots }: Group, { id }: Group): boolean {
   return slots?.group(id)?.status === 'active';
 }
 
-/** Whether a group knows another, and the address of one of its members. */
+/**
+ * Whether a group knows another, and the address of one of its members. A restored one takes no calls until
+ * a MEET of its own has succeeded.
+ */
 export function canCall(group: Group, other: Group): boolean {
   const hosts = other.nodes.map(({ address }) => address.host);
   return (
     knows(group, other) &&
+    !(other.slots && awaitsIntroduction(other.slots.state, other.clusterId)) &&
     group.slots.group(other.id).nodes.some(({ host }) => hosts.includes(host))
   );
 }

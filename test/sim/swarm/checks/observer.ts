@@ -168,7 +168,7 @@ export class Observer {
  * Wiped servers with `raft.peers` form a new group, which is outside until it meets the others. So is a
  * removed one, whose witness may still run.
  */
-function isInCluster({ groups }: Fleet, group: Group): boolean {
+export function isInCluster({ groups }: Fleet, group: Group): boolean {
   const { id, slots } = group;
   const others = groups.filter((other) => other !== group);
   return (

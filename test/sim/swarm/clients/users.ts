@@ -1,6 +1,7 @@
 /** A restricted ACL user, whose password and keys an administrator keeps changing at any node. */
 import type { Prng } from '../../../../src/base/prng.ts';
 import { isUndisturbed } from '../actions/restarts.ts';
+import { isInCluster } from '../checks/observer.ts';
 import { Connection, shown, type Words } from '../connection.ts';
 import type { Feature } from '../feature.ts';
 import type { Node } from '../fleet.ts';
@@ -99,7 +100,9 @@ async function changeAndTry(
 /** What each node makes of the user, and of its last two passwords. */
 async function viewsOfUser(run: Run, latest: number): Promise<string[]> {
   const views = new Set<string>();
-  for (const node of run.fleet.nodes.filter(({ isVoter }) => isVoter)) {
+  const { fleet } = run;
+  const members = fleet.nodes.filter(({ isVoter, group }) => isVoter && isInCluster(fleet, group));
+  for (const node of members) {
     const logins = [latest - 1, latest].map((n) => ['AUTH', 'ann', `pw${n}`]);
     const { value } = await run.ask(node, 'ACL', 'GETUSER', 'ann');
     views.add(`${await sendTo(run, node.address, logins)} ${value}`);
