@@ -35,7 +35,8 @@ function recordCounters(
   }
 }
 
-async function exportOnce(run: Run, random: Prng): Promise<boolean> {
+/** Returns null if the export's pieces are larger than the scenario's lowered room for replies. */
+async function exportOnce(run: Run, random: Prng): Promise<boolean | null> {
   const node = pick(
     random,
     run.fleet.nodes.filter(({ isVoter }) => isVoter),
@@ -45,6 +46,8 @@ async function exportOnce(run: Run, random: Prng): Promise<boolean> {
   const keys = TAGS.map((tag) => counterKey(run, tag));
   const spreads = run.state(newSpreads).filter((one) => one.holds && one.isReady);
   const ran = await admin(run, ['export', '--from', node.at, 'dump.rdb'], { machine });
+  const { replyRoom } = run.scenario.limits ?? {};
+  if (replyRoom !== undefined && ran.text.includes('reply would need too much memory')) return null;
   if (ran.status !== 0 || node.isForeign) return false;
   const { data } = imported(machine.disk.contents('dump.rdb') as Buffer);
   recordCounters(run, data, keys, ran);
@@ -67,7 +70,8 @@ export const exportFile: Feature = {
   async run(run, random) {
     const start = run.now;
     for (let left = ATTEMPTS; left > 0; left--) {
-      if (await exportOnce(run, random)) return true;
+      const isExported = await exportOnce(run, random);
+      if (isExported !== false) return isExported === true;
       await run.hold(random.below(3000));
     }
     if (

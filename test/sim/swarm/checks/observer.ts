@@ -208,7 +208,8 @@ function awaitsClock(groups: readonly Group[]): boolean {
   return led.some(({ id, leader }) =>
     [...leader.replica.keyspace.crossGroup.ledger.locks.values()].some(({ home, until }) => {
       const [own, atHome] = [times.get(id), times.get(home)];
-      const countsAsEqual = (time: number): boolean => Math.abs(time - atHome) <= MAX_SKEW;
+      // A coordinator can prove a difference only beyond its round trip.
+      const countsAsEqual = (time: number): boolean => Math.abs(time - atHome) < MAX_SKEW + POLL;
       const latest = Math.max(...[...times.values()].filter(countsAsEqual));
       const due = countsAsEqual(own) ? latest : latest + own - atHome;
       return due > own + POLL && until <= due;

@@ -62,11 +62,14 @@ class Deadlines extends Spread {
 
   /**
    * A move, and a copy between groups whose clocks differ by much, keep a key's TTL instead of its
-   * deadline.
+   * deadline. A failover after a partition can set a group's clock back, although its machines' are right.
    */
   #haveOneTime(maps: string): boolean {
-    const { scenario, conditions } = this.run;
-    return levelOf(scenario) > 3 && maps === this.#maps && !conditions.held(['wrong-clock'], 0);
+    const { scenario, conditions, fleet } = this.run;
+    const times = fleet.groups.flatMap(({ leader }) => leader?.replica?.clock.read() ?? []);
+    const areClocksRight =
+      !conditions.held(['wrong-clock'], 0) && Math.max(...times) - Math.min(...times) < SAME_TIME;
+    return levelOf(scenario) > 3 && maps === this.#maps && areClocksRight;
   }
 }
 
