@@ -92,7 +92,9 @@ export function reasonFor(
     return 'TFIDF and BM25 of Redis measure distances to tags, numbers and optional parts';
   if (query.includes('$slop') && (hasConditions || query.split('$slop').length > 2))
     return 'a slop in Redis takes in tags, numbers or another slop';
-  if (aspect === 'matches' && /\((\w{3})[^ )]* \1[^ )]*\)=>\{\$slop/i.test(query))
+  // A document that another part of a union finds only lacks the score of the slop.
+  const mayBeMissed = aspect === 'matches' || (aspect === 'scores' && query.includes('|'));
+  if (mayBeMissed && /\((\w{3})[^ )]* \1[^ )]*\)=>\{\$slop/i.test(query))
     return 'a slop in Redis can miss two words with one stem';
   if (aspect === 'scores' && /~.*~/.test(query))
     return 'Redis scores an optional part of an optional part that is absent';
