@@ -1,5 +1,5 @@
 import type { Prng } from '../../../../../src/base/prng.ts';
-import { slotOfKey } from '../../../../../src/slots/key-slot.ts';
+import { NO_SLOT, slotOfKey } from '../../../../../src/slots/key-slot.ts';
 import { automaticRules } from '../../../../../src/slots/placement.ts';
 import type { SlotView } from '../../../../../src/slots/slot-view.ts';
 import { Connection, type Words } from '../../connection.ts';
@@ -72,8 +72,11 @@ class Tallies extends Spread {
     const read = random.chance(0.5) ? ['GET', key] : ['MGET', key, `${this.#twin}`];
     const setup = await reader.send([['HELLO', '3'], tracking]);
     const [{ node }] = setup;
-    // A node that has not heard of the rule rightly redirects a client that tracks keys.
-    const isReady = setup.every(hasSucceeded) && this.#hasRule(node.replica?.keyspace.slots);
+    // The main port rightly redirects if its node has not heard of the rule, or if the operator's rule for
+    // the whole database takes precedence.
+    const slots = node.replica?.keyspace.slots;
+    const applies = this.#hasRule(slots) && slots.rules.slotOfDatabase(this.db) === NO_SLOT;
+    const isReady = setup.every(hasSucceeded) && applies;
     const hasRead = isReady && reader.isOpen && hasSucceeded(await reader.call(...read));
     if (hasRead && hasSucceeded(await writer.call('SET', key, '1'))) {
       const isSettled = () => !isCached || !reader.isOpen || !node.isVoter;
