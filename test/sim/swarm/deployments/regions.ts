@@ -75,7 +75,8 @@ async function readWithin(run: Run, random: Prng, node: Node, tag: string, bound
   };
   const read = async () => {
     const key = currentKey();
-    const own = random.chance(0.1) ? await reader.call('INCR', key) : undefined;
+    // Another cluster that has taken the reader's address must stay empty.
+    const own = random.chance(0.1) && !node.isForeign ? await reader.call('INCR', key) : undefined;
     const { value, start, error, place } = await reader.call('GET', key);
     if (error.startsWith('MASTERDOWN')) run.count('reads beyond the bound');
     if (error !== '' || node.isForeign || !run.keys.isCurrent(key)) return;
