@@ -10,6 +10,7 @@ import { printable } from '../../../redis-files/problem.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp/reply.ts';
 import type { Address } from '../../../world/world.ts';
+import { NOT_COMMITTED } from '../../errors.ts';
 import { LEADER_CHANGED, OwnProposal } from '../../groups/own-proposal.ts';
 import { FORCE_HINT, promoteAll } from './all-groups/roles.ts';
 import type { FollowHost } from './follow-host.ts';
@@ -56,7 +57,9 @@ export function proposeFollowEntry(
   }
   const command = host.table.internal(FOLLOW_ENTRY);
   const args = followArgs(operation);
-  replica.propose(new OwnProposal(command, command.parse(args), done), args);
+  // The entry may outlive this leader, so the reply must not say that nothing has changed.
+  const answer: Done = (reply) => done(reply === LEADER_CHANGED ? NOT_COMMITTED : reply);
+  replica.propose(new OwnProposal(command, command.parse(args), answer), args);
 }
 
 /** REPLICAOF NO ONE: takes writes once all that the source has written so far is applied. */
@@ -157,15 +160,15 @@ export class CutOver {
     const { logger } = this.#host;
     const name = sourceName(this.#state);
     const how = { attempt: this.#state.attempt, isForced: false };
+    // This comes first, because the entry can take effect without its reply.
+    if (doubt !== null) logger.warning(`Promoting the copy of ${name}, unverified: ${doubt}`);
     proposePromotion(this.#host, this.#replica, how, (reply) => {
-      if (isError(reply)) this.#done(reply);
-      else if (doubt === null) {
-        logger.notice(`Stopped following ${name}, with all its writes: taking writes`);
-        this.#done(OK);
-      } else {
-        logger.warning(`Stopped following ${name}, unverified: ${doubt}`);
-        this.#done(new SimpleString(`OK unverified: stopped following ${name} ${doubt}`));
-      }
+      if (isError(reply)) return this.#done(reply);
+      const extent = doubt === null ? ', with all its writes' : '';
+      logger.notice(`Stopped following ${name}${extent}: taking writes`);
+      this.#done(
+        doubt === null ? OK : new SimpleString(`OK unverified: stopped following ${name} ${doubt}`),
+      );
     });
   }
 

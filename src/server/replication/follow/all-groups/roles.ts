@@ -1,8 +1,9 @@
 /** REPLICAOF for all groups of a standby at once. */
+import { outcomeOf } from '../../../../client/errors.ts';
 import { ALREADY, OUTDATED } from '../../../../commands/follow/follow-entry.ts';
 import { type GroupFacts, NEW_ATTEMPT } from '../../../../commands/follow/group-part.ts';
 import { sourceName } from '../../../../commands/follow/state.ts';
-import { isError, type Reply } from '../../../../resp/reply.ts';
+import { ErrorReply, isError, type Reply } from '../../../../resp/reply.ts';
 import type { Address } from '../../../../world/world.ts';
 import { NOTHING } from '../../../groups/cross-group/result.ts';
 import type { Done } from '../../../groups/host.ts';
@@ -55,14 +56,23 @@ export function cutOverAll(host: FollowHost, done: Done): void {
   const { calls } = host.groups;
   tryPromotion(host, { isForced: false }, (reply, head) => {
     if (head === null) return done(reply);
-    const options = { timeout: calls.timeout, isSlow: true, callee: head };
+    // A head that is asked again after its promotion no longer knows whether that was verified.
+    const options = { timeout: calls.timeout, isSlow: true, isOnce: true, callee: head };
     // The head may have gone its own way meanwhile, so its answer does not speak for the others.
     const answered: Done = (answer) =>
       isError(answer)
         ? done(answer)
-        : promoteAll(host, { isForced: false }, (own) => done(isError(own) ? own : answer));
+        : promoteAll(host, { isForced: false }, (own) =>
+            done(isError(own) ? inDoubt(own) : answer),
+          );
     calls.once(() => calls.addresses(head), ['RAFT.SLOTS', 'PROMOTE', head], options, answered);
   });
+}
+
+/** The head takes writes, and probably all others do. An error that a repetition cannot end stays as it is. */
+function inDoubt(error: ErrorReply): ErrorReply {
+  if (outcomeOf(error) !== 'not-run') return error;
+  return new ErrorReply(`TIMEOUT not all groups have confirmed the promotion: ${error.text}`);
 }
 
 /** Lets all groups take writes, in one transaction. */

@@ -1,0 +1,38 @@
+/** A promotion that may lack writes of the source is never answered with a plain OK, or as if it had not run. */
+import t from 'tap';
+import { SEED } from '../../support/seed.ts';
+import { Sites } from './sites.ts';
+
+function withoutSource(sizes) {
+  const sites = new Sites(SEED, [1], sizes);
+  sites.follow();
+  sites.source.pass(2000);
+  sites.source.nodes[0].crash('kill');
+  sites.standby.pass(100);
+  return sites;
+}
+
+t.test('a leader that stops while its entry waits for the disk answers TIMEOUT', async (t) => {
+  const sites = withoutSource([1]);
+  const [node] = sites.standby.nodes;
+  const [operator, other] = [sites.connect(sites.standby), sites.connect(sites.standby)];
+  node.machine.disk.slowSyncs(9000);
+  operator.send('REPLICAOF', 'NO', 'ONE');
+  sites.standby.pass(3000);
+  other.send('SHUTDOWN');
+  t.match(operator.next(), /^-TIMEOUT /);
+});
+
+t.test("a group that loses the head's answer does not ask again", async (t) => {
+  const sites = withoutSource([1, 1]);
+  const [head, asked] = sites.standby.nodes;
+  const { network } = sites.simulation;
+  const operator = sites.connect(sites.standby, 1);
+  network.setExtraDelay(head.machine.name, asked.machine.name, 50);
+  operator.send('REPLICAOF', 'NO', 'ONE');
+  sites.simulation.run(() => !head.server.node.replica.keyspace.isFollowing);
+  network.breakConnections(head.machine.name, asked.machine.name);
+  t.match(operator.next(), /^-TIMEOUT /);
+  sites.standby.pass(3000);
+  t.same(operator.call('MSET', '{a}', '1', '{b}', '1'), 'OK', 'the promotion has taken effect');
+});
