@@ -29,10 +29,12 @@ const BLANKET = EXEMPTIONS.filter(({ errors }) =>
 export function judge(run: Run, result: Result, context: Context): void {
   const { words, node, start } = result;
   for (const text of failuresOf(run, result, context)) {
-    const whole = text.replace(`${ABORTED}: `, '').replace(HALF_MIGRATED, '$1');
+    const error = text.replace(`${ABORTED}: `, '');
     // An error inside the reply of EXEC is that of a transaction that has run.
     const isForbidden =
-      result.hidesOutages === true && isError(result.reply) && OF_OUTAGES.test(whole);
+      (result.isStandalone && OF_CLUSTERS.test(error)) ||
+      (result.hidesOutages === true && isError(result.reply) && OF_OUTAGES.test(error));
+    const whole = error.replace(HALF_MIGRATED, '$1');
     const cause = run.conditions.held(['old-level'], start) ? whole.replace(IN_PART, '') : whole;
     const passes = () => !isForbidden && isExcused(new Trial(run, result, context), cause);
     if (passes()) continue;
@@ -70,7 +72,6 @@ function failuresOf(run: Run, result: Result, context: Context): string[] {
 
 function isExcused(trial: Trial, text: string): boolean {
   const { run, isStandalone, context } = trial;
-  if (isStandalone && OF_CLUSTERS.test(text)) return false;
   if (isStandalone && OF_OLD_LEVELS.test(text) && !trial.held('old-level')) return false;
   const exemption = EXEMPTIONS.find(({ errors, applies }) => errors.test(text) && applies(trial));
   if (exemption !== undefined) run.report.failure(exemption.name);
