@@ -37,3 +37,6 @@ export class Keys {
     }
   }
 }
+
+/** The one account of the simulated LDAP directory. */
+export const DIRECTORY_USER = 'lee';

@@ -114,6 +114,10 @@ export class Availability {
     return this.#down.held([node.name], start, end);
   }
 
+  hadStoppedLog({ node, start, end }: Span): boolean {
+    return this.#down.held([`log of ${node.name}`], start, end);
+  }
+
   lackedSlotMap({ node, start, end }: Span): boolean {
     return this.#down.held([`map of ${node.name}`], start, end);
   }
@@ -152,6 +156,7 @@ export class Availability {
       const { name, machine, server } = node;
       const member = server?.node.member;
       const isUp = working.includes(node) && member && isSound(member) && !server.isStopping;
+      this.#down.observe(`log of ${name}`, isLeftBehind(node));
       this.#down.observe(`map of ${name}`, cannotStoreSlotMap(node));
       this.#down.observe(name, !isUp || this.#lives.get(node) !== machine.lives);
       this.#lives.set(node, machine.lives);
@@ -251,10 +256,16 @@ export class Availability {
   }
 }
 
-/** Its leader has a newer slot map, and goes on without it because it has no room for entries. */
-function cannotStoreSlotMap({ replica, group }: Node): boolean {
-  if (!replica?.snapshots.bound.excused.includes(replica.self)) return false;
-  return !isDeepStrictEqual(replica.keyspace.slots?.state, group?.slots?.state);
+/** Its leader goes on without it, because it has no room for entries. */
+function isLeftBehind({ replica }: Node): boolean {
+  return replica?.snapshots.bound.excused.includes(replica.self) === true;
+}
+
+function cannotStoreSlotMap(node: Node): boolean {
+  const { replica, group } = node;
+  return (
+    isLeftBehind(node) && !isDeepStrictEqual(replica.keyspace.slots?.state, group?.slots?.state)
+  );
 }
 
 /** The leader has as many appends in flight as the scenario allows, and the next one cannot take the rest. */

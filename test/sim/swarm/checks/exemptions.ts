@@ -3,6 +3,7 @@
 import { DISK_LOW, LOG_HANGS, SNAPSHOTS_FAIL } from '../../../../src/replica/space/verdict.ts';
 import { blockingTime } from '../clients/commands.ts';
 import { SCRIPTS } from '../clients/family-scripts.ts';
+import { DIRECTORY_USER } from '../keys.ts';
 import { isAboveFirstLevel } from '../settings.ts';
 import type { Trial } from './trial.ts';
 
@@ -38,6 +39,14 @@ export const EXEMPTIONS: readonly Exemption[] = [
     reason: 'A node without room for entries still proxies, but cannot learn a new slot map.',
     errors: UNSERVED,
     applies: (trial) => trial.run.availability.lackedSlotMap(trial),
+  },
+  {
+    name: 'directory login at a stopped log',
+    reason: 'Such a node cannot learn the user that a login through LDAP writes, either.',
+    errors: UNSERVED,
+    applies: (trial) =>
+      trial.words.join(' ').startsWith(`AUTH ${DIRECTORY_USER} `) &&
+      trial.run.availability.hadStoppedLog(trial),
   },
   {
     name: 'starting',
@@ -202,6 +211,17 @@ export const EXEMPTIONS: readonly Exemption[] = [
       'A script or a transaction can use the keys of all groups only from feature level 3 on.',
     errors: /^CROSSSLOT a (script|transaction) runs in one group/,
     applies: (trial) => trial.isStandalone && trial.held('old-level') && trial.needed.isForAllSlots,
+  },
+  {
+    name: 'flush in part below level 3',
+    reason:
+      'A group that takes no writes refuses its part of a flush, and the standalone port closes in place of TIMEOUT.',
+    errors: /^NO-REPLY connection closed/,
+    applies: (trial) =>
+      trial.isStandalone &&
+      trial.held('old-level') &&
+      trial.held('load', 'following', 'min-replicas', 'full-disk', 'shortage') &&
+      trial.commands.some(([name]) => /^FLUSH(ALL|DB)$/i.test(name)),
   },
   {
     name: 'cluster mode',

@@ -5,7 +5,7 @@ import { isUndisturbed } from '../actions/restarts.ts';
 import { Connection } from '../connection.ts';
 import type { Feature, Setting } from '../feature.ts';
 import type { Node } from '../fleet.ts';
-import { TAGS } from '../keys.ts';
+import { DIRECTORY_USER, TAGS } from '../keys.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { isAboveFirstLevel } from '../settings.ts';
@@ -32,7 +32,7 @@ class Directory {
   state = 'gone';
 
   answer({ name, password, groups }: DirectoryQuestion): DirectoryAnswer {
-    if (name !== 'lee' || this.state === 'gone')
+    if (name !== DIRECTORY_USER || this.state === 'gone')
       return { kind: 'stranger', reason: 'no such entry' };
     if (this.state === 'down') return { kind: 'failed', reason: 'connection refused' };
     if (password !== PASSWORD) return { kind: 'refused', reason: 'invalid credentials' };
@@ -49,7 +49,7 @@ async function logIn(run: Run, random: Prng, knowsRoles: (node: Node) => boolean
   const isValid = ROLES.includes(state) && password === PASSWORD;
   const expects = new RegExp(DENIED.source + (state === 'down' ? '|^ERR LDAP lookup failed' : ''));
   const connection = new Connection(run, random, { expects });
-  const { error, node, start } = await connection.call('AUTH', 'lee', password);
+  const { error, node, start } = await connection.call('AUTH', DIRECTORY_USER, password);
   const isCertain = (): boolean => knowsRoles(node) && isUndisturbed(run, start - SPREAD);
   if (isValid ? DENIED.test(error) && isCertain() : error === '')
     run.fail(
