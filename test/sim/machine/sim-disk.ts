@@ -62,6 +62,8 @@ export class SimDisk {
   /** One more than the power failures so far. */
   boots = 1;
   #slow = 0;
+  /** When the last sync ends that {@link slowSyncs} has delayed in the background. */
+  slowUntil = 0;
   #volume: SimVolume | null = null;
   #limit: number | null = null;
   readonly #lies: { readonly kind: FaultKind; readonly path: string }[] = [];
@@ -238,6 +240,13 @@ export class SimDisk {
   /** Duration of the next sync in milliseconds. */
   syncTime(): number {
     return drawDelay(this.random, this.#options.sync) + this.#slow;
+  }
+
+  /** For a sync that runs in the background. */
+  endOfSync(start: number): number {
+    const end = start + this.syncTime();
+    if (this.#slow > 0) this.slowUntil = Math.max(this.slowUntil, end);
+    return end;
   }
 
   /** Throws if a fault of this kind is due. */

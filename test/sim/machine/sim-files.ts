@@ -102,7 +102,7 @@ export class SimFiles implements Files {
       this.#process.tell('synced', error?.code ?? path, () => done(error));
     });
     this.change('sync-directory', path, () => {});
-    this.#process.kernel.schedule(end, this.#process.localNow() + this.#disk.syncTime());
+    this.#process.kernel.schedule(end, this.#disk.endOfSync(this.#process.localNow()));
   }
 
   /** Every change of the disk goes through here: it is traced, and may be the one to crash in. */
@@ -203,7 +203,7 @@ class SimFile implements File {
       });
     });
     this.#files.change('sync-start', this.#path, () => {});
-    kernel.schedule(end, this.#process.localNow() + this.#disk.syncTime());
+    kernel.schedule(end, this.#disk.endOfSync(this.#process.localNow()));
   }
 
   isAt(path: string): boolean {

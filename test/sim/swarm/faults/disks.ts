@@ -26,8 +26,9 @@ export const slowDisk: Feature = {
     await run.hold(3000);
     node.machine.disk.slowSyncs(0);
     await run.sleep(sync);
-    // A turn that has begun may wait for several syncs in a row.
-    while (node.machine.standsStillFor > sync) await run.sleep(10);
+    // A turn that has begun may wait for several syncs in a row, and then start one in the background.
+    while (node.machine.standsStillFor > sync || run.now < node.machine.disk.slowUntil)
+      await run.sleep(10);
     for (const end of ends) end();
   },
 };
