@@ -311,3 +311,21 @@ for (const milliseconds of [SHORT, LONG]) {
     }
   });
 }
+
+t.test('nothing runs behind a locked write of a client that has hung up', async (t) => {
+  const { s, connect, follower, ledger, until } = threeGroups(6);
+  const client = connect(s.leader(0));
+  const coordinator = s.groups[0].nodes.find((node) => ![s.leader(0), follower()].includes(node));
+  connect(coordinator).send('MSET', 'c', 1, 'a', 1);
+  until(() => ledger(1).hasLocks);
+  const endure = FAULTS.killed([coordinator, ...s.groups[2].nodes], SHORT, (ms) => s.pass(ms));
+  // The commands wait for a new link to their group.
+  const [from, to] = [s.leader(0), s.leader(1)].map(({ machine }) => machine.name);
+  s.simulation.network.setExtraDelay(from, to, 100);
+  s.simulation.network.breakConnections(from, to);
+  client.sendAll(keysOf(0).map((key) => ['SET', key, 1]));
+  client.halfClose();
+  endure();
+  s.pass(8000);
+  t.same(connect().call('MGET', ...keysOf(0)), [null, null]);
+});

@@ -160,7 +160,8 @@ export class GroupLink extends Link {
       this.#user = user;
       this.#writer.add(frameHead(FRAME_PROXY_USER, Buffer.from(user, 'latin1'), 0));
     }
-    this.#observe(observation | (pending.session.outageHold > 0 ? HIDES_OUTAGES : 0));
+    const { hidesOutages, holdsLocks } = pending.session;
+    this.#observe(observation | (hidesOutages && !holdsLocks ? HIDES_OUTAGES : 0));
     const request = ++this.#sequence;
     const deadline = Math.max(
       0,
