@@ -7,9 +7,12 @@ const MINUS = 45;
 /** Codes by which a client library would take the server for a cluster. None of these commands has run. */
 const OF_CLUSTER = /^(MOVED|ASK|CLUSTERDOWN|NOTLEADER) (.*)$/s;
 
-/** The errors that only a cluster gives, and that tell of an outage or a change under way. */
+/**
+ * The errors that only a cluster gives, and that tell of an outage or a change under way. ASK and a bare
+ * TRYAGAIN are none of them: an entry gets those when it is applied, so the commands behind it run anyway.
+ */
 const OF_OUTAGE =
-  /^((MOVED|ASK|CLUSTERDOWN|NOTLEADER|NOCLUSTER|TRYAGAIN|TIMEOUT)( |$)|ERR leader transfer is in progress)/;
+  /^((MOVED|CLUSTERDOWN|NOTLEADER|NOCLUSTER|TIMEOUT)( |$)|TRYAGAIN |ERR leader transfer is in progress)/;
 /** A script may return errors of its own with these two codes, so there only the server's texts count. */
 const OF_SCRIPT =
   /^(TRYAGAIN|TIMEOUT)(?! (a slot (is locked|of the command)|slots began to move|the (cluster has become|groups of the command|transaction has committed)|Group \S+ does not answer|not committed yet|no (quorum for read|reply from (leader|the group))))/;

@@ -1,6 +1,7 @@
 import t from 'tap';
 import { Simulation } from '../machine/sim-world.ts';
 import { pipeline } from '../scene.ts';
+import { PlainClient, STANDALONE } from '../standalone/plain-client.ts';
 import { addressOf, ShardedCluster } from './sharded-cluster.ts';
 
 const MADE_UP = '1'.repeat(32);
@@ -23,8 +24,9 @@ function clusters(seed, size, slotConfigs, ...options) {
 }
 
 /** Two clusters, of which the first has all slots. `open` makes it migrate SLOT to the second. */
-function orchestrated(seed, size) {
-  const s = clusters(seed, size, ['0:16383', '0:16383'], '--raft.external-sharding', 'yes');
+function orchestrated(seed, size, options = []) {
+  const external = ['--raft.external-sharding', 'yes', ...options];
+  const s = clusters(seed, size, ['0:16383', '0:16383'], ...external);
   const leader = (i) => {
     s.groups[i].until('there is a leader', () => s.groups[i].leader()?.server.groups.store.leader);
     return s.groups[i].leader();
@@ -198,4 +200,16 @@ t.test('a repeated import does not undo what clients have written since the firs
   cancel();
   open();
   t.equal(afterImport(five), '5', 'a new migration stores it again');
+});
+
+t.test('the standalone port answers a refusal that the next command has passed', async (t) => {
+  const { s, at, leader, open } = orchestrated(4, 1, STANDALONE);
+  at(0, 'SET', 'b', 1);
+  open();
+  const replies = new PlainClient(s.simulation, leader(0)).pipeline([
+    ['SET', '{b}absent', 1],
+    ['MSET', 'b', 2, '{b}absent', 2],
+    ['INCR', 'b'],
+  ]);
+  t.match(replies, [/^-TRYAGAIN/, /^-TRYAGAIN/, 2]);
 });
