@@ -246,7 +246,8 @@ function step(
     case 'stream': {
       if (position?.offset !== operation.from) return null;
       const db = (head === undefined ? runWhole : runSourceItems)(context, items, position.db);
-      if (typeof db === 'string') return { halt: db, position: null };
+      if (typeof db === 'string')
+        return { halt: db, position: null, ...(hasFormer && { former: position }) };
       const { id, to: offset, cursor, time = position.time } = operation;
       return { position: { id, offset, db, cursor, time } };
     }

@@ -99,7 +99,7 @@ for (const [sizes, failing] of [
       ]);
       redis.write(['HPEXPIREAT', '{a}expired', '1', 'FIELDS', '1', 'f']);
       sites.source.pass(1000);
-      const before = contentOfAll(sites.standby);
+      const [before, { offset }] = [contentOfAll(sites.standby), redis];
       redis.write(
         ['MULTI'],
         ['DECRBY', '{b}x', '10'],
@@ -116,6 +116,7 @@ for (const [sizes, failing] of [
       t.match(sites.info(sizes.length - 1), {
         source_state: 'halted',
         source_problem: 'failed here',
+        source_offset: `${offset}`,
       });
       t.same(contentOfAll(sites.standby), before);
       t.match(client.call('REPLICAOF', 'NO', 'ONE'), /^-ERR .*FORCE/);
@@ -249,5 +250,18 @@ t.test('groups that have stopped at different batches are not promoted', async (
   t.match(sites.connect(standby).call('REPLICAOF', 'NO', 'ONE'), /^-ERR .*same point.*FORCE/);
   sites.source.nodes[0].restart();
   standby.pass(5000);
-  for (const group of [0, 1]) t.match(sites.info(group), { source_state: 'halted' });
+  for (const group of [0, 1])
+    t.match(sites.info(group), { source_state: 'halted', source_offset: /^-1$/ });
+});
+
+t.test('below level 5, a command across groups reads JSON paths as release 0.4 does', async (t) => {
+  const sites = new Sites(SEED, [1], [1, 1], ['--raft.max-feature-level', '4']);
+  const redis = new FakeSource(sites.simulation, 'redis');
+  sites.follow(0, { host: redis.host, port: 6379 });
+  redis.write(
+    ['JSON.MSET', '{a}j', '$', '{}', '{b}j', '$', '{}'],
+    ['JSON.MSET', '{a}j', '$.a,b', '1', '{b}j', '$.c', '2'],
+  );
+  sites.source.pass(3000);
+  t.equal(sites.connect(sites.standby).call('JSON.GET', '{a}j'), '{"a,b":1}');
 });

@@ -190,8 +190,10 @@ export class AllLogs implements StepSink {
     if (division.jointKeys.length === 0) return { kind: 'done', keys: new Map() };
     const values = [...found.values()].flatMap((group) => group.values ?? []);
     if (values.length < found.size) return { kind: 'failed', why: TOO_LARGE };
-    const { count, clock } = this.#replica.keyspace;
-    return division.results(new Scratch(count, this.#host.world.scripts), values, clock);
+    const { count, clock, level } = this.#replica.keyspace;
+    const scratch = new Scratch(count, this.#host.world.scripts);
+    scratch.keyspace.level = level;
+    return division.results(scratch, values, clock);
   }
 }
 

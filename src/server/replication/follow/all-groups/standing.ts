@@ -49,7 +49,7 @@ export function standingOf(
     const why =
       'the groups of this standby have stopped at different points, as after a rollback or a restore of ' +
       "one. REPLICAOF with the source's address copies everything again";
-    return { kind: 'halt', state, why };
+    return { kind: 'halt', state: { ...state, position: null }, why };
   }
   if (apart !== undefined) {
     const why = `group ${apart.group} no longer follows it. REPLICAOF with its address copies everything again`;
