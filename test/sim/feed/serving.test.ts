@@ -180,6 +180,24 @@ t.test('the backlog is bounded, and a replica pins it only up to its limit', asy
   t.ok(held() < 170_000);
 });
 
+t.test(
+  'the backlog stays bounded while a replica is expected back after an election',
+  async (t) => {
+    const limit = ['--client-output-buffer-limit', 'replica 1000000 0 0'];
+    const { cluster, leader, direct } = scene(SEED, ['--repl-backlog-size', '100000', ...limit]);
+    const replica = new SimReplica(cluster, [leader.address]);
+    catchUp(cluster, replica);
+    handOver(
+      cluster,
+      cluster.nodes.find((node) => node !== leader),
+    );
+    catchUp(cluster, replica);
+    for (let i = 0; i < 30; i++) pipeline(cluster, direct, ['SET', 'k', 'x'.repeat(100_000)]);
+    pass(cluster, 200);
+    t.ok(Number(info(cluster, leader)['repl_backlog_histlen']) < 1_100_000);
+  },
+);
+
 t.test('a replica that may lack TTLs of fields gets none, unless a setting vouches', async (t) => {
   const { cluster, leader, direct } = scene(SEED);
   const replica = new SimReplica(cluster, [leader.address], []);

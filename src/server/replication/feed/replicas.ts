@@ -299,11 +299,15 @@ export class Replicas implements LocalReplicas {
   readonly #keepsFrom = (end: number): number => {
     let lowest = end - this.#host.settings.replBacklogSize;
     const keyspace = this.#host.node.replica?.keyspace;
-    const needed = Math.min(keyspace?.feed?.neededFrom ?? end, this.#retention.lowest ?? end);
+    const needed = Math.min(
+      keyspace?.feed?.neededFrom ?? end,
+      this.#retention.lowest ?? end,
+      this.#returning?.offset ?? end,
+    );
     if (keyspace !== undefined && needed < lowest)
       lowest = Math.max(needed, end - retentionLimit(this.#host.settings, keyspace));
     for (const { outflow, phase } of this.#ownLinks)
       if (outflow !== null && phase !== 'closed') lowest = Math.min(lowest, outflow.offset);
-    return Math.min(lowest, this.#returning?.offset ?? lowest);
+    return lowest;
   };
 }
