@@ -30,6 +30,8 @@ export interface Greeting {
   readonly port: number;
   /** The host that it is listed with. Absent or empty: that of the connection. */
   readonly host?: string;
+  /** Its name on all its connections. Absent: its address stays the same, and will do. */
+  readonly consumer?: string | undefined;
   readonly position: Position | null;
   /** What its data stands for, if it has no position to continue from. */
   readonly former?: Position | undefined;
@@ -94,7 +96,8 @@ export class SourceProtocol {
   /** The connection is open. */
   greet(): void {
     const { user, password, host, port, skipsKeys, isPortable, scope, position } = this.#greeting;
-    const history = position ?? this.#greeting.former;
+    const { consumer, former } = this.#greeting;
+    const history = position ?? former;
     const portable = isPortable === true ? ['capa', 'portable-rdb'] : [];
     const needed = [
       ...(password === '' ? [] : [['AUTH', ...(user === '' ? [] : [user]), password]]),
@@ -115,6 +118,7 @@ export class SourceProtocol {
     const wished = [
       ['REPLCONF', 'version', VALKEY_VERSION],
       ...(host ? [['REPLCONF', 'ip-address', host]] : []),
+      ...(consumer === undefined ? [] : [['REPLCONF', 'consumer', consumer]]),
       ...(skipsKeys === true ? [['REPLCONF', 'rdb-filter-only', '']] : []),
       ...(scope === undefined ? [] : [['REPLCONF', 'scope', scope]]),
       ...(position?.cursor === undefined ? [] : [['REPLCONF', 'cursor', position.cursor]]),

@@ -2,6 +2,7 @@ import { addressText, parseAddress } from '../../base/address.ts';
 import type { Relation } from '../../commands/feed/ancestry.ts';
 import { refusesLogin, SourceError } from '../../redis-files/source-protocol.ts';
 import { holdFolder } from '../../world/folder-lock.ts';
+import { randomDigits } from '../../world/random-digits.ts';
 import type { Address } from '../../world/world.ts';
 import { sleep } from '../connection.ts';
 import { LOGIN_HELP, LOGIN_OPTIONS, type Login, loginOf } from '../login.ts';
@@ -106,6 +107,7 @@ export async function follow(
 ): Promise<never> {
   /** The problem that was last told, by address. */
   const told = new Map<string, string>();
+  const consumer = randomDigits(tools.world.random, 2);
   let pause = RETRY_MS;
   for (;;) {
     const address = sources.current;
@@ -120,7 +122,7 @@ export async function follow(
         );
     };
     const { error, link } = await new Promise<{ error: unknown; link: FeedLink }>((resolve) => {
-      const link: FeedLink = new FeedLink(login, address, sink, {
+      const link: FeedLink = new FeedLink({ ...login, consumer }, address, sink, {
         met: (coverage, members, remote) => {
           sink.meets?.(coverage, sources.met(coverage, members, remote));
           const isOldBalsa = coverage === undefined && members.length > 0;

@@ -14,6 +14,7 @@ import { parsePosition } from './position.ts';
 
 const BAD_PORT = new ErrorReply('ERR value is out of range');
 const BAD_HOST = new ErrorReply('ERR REPLCONF ip-address needs a host name or an address');
+const BAD_CONSUMER = new ErrorReply('ERR REPLCONF consumer needs up to 64 letters and digits');
 const BAD_POSITION = new ErrorReply('ERR REPLCONF history needs a position, as ID:OFFSET:DB');
 
 const announced: WeakMap<LocalSession, SyncWishes> = new WeakMap();
@@ -58,6 +59,9 @@ function note(wishes: SyncWishes, option: string, value: string): ErrorReply | n
   } else if (option === 'ip-address') {
     if (!/^[\w.:%-]{1,255}$/.test(value)) return BAD_HOST;
     Object.assign(wishes, { isReplica: true, host: value });
+  } else if (option === 'consumer') {
+    if (!/^\w{1,64}$/.test(value)) return BAD_CONSUMER;
+    wishes.consumer = value;
   } else if (option === 'rdb-filter-only') {
     if (value !== '' && value !== 'functions')
       return new ErrorReply(`ERR Unsupported rdb-filter-only option: ${value}`);

@@ -3,6 +3,7 @@ import t from 'tap';
 import { SEED } from '../../support/seed.ts';
 import { SimReplica } from '../feed/sim-replica.ts';
 import { PlainClient } from '../standalone/plain-client.ts';
+import { start } from './archiving.ts';
 import { Sites } from './sites.ts';
 
 for (const source of [[1], [1, 1]]) {
@@ -51,3 +52,39 @@ t.test("a replica of one group does not stand for another group's write", async 
   replicaOf(1);
   t.equal(waited('a'), 1);
 });
+
+t.test('a standby is counted once although its leader changes', async (t) => {
+  const sites = new Sites(SEED, [3], [3]);
+  const { source, standby } = sites;
+  sites.follow();
+  source.pass(2000);
+  const client = sites.connect(source);
+  client.call('SET', 'k', 'v');
+  client.send('WAIT', 4, 6000);
+  source.pass(1500);
+  const leader = standby.nodes.find((node) => node.leads);
+  // The source does not hear that the old link has ended.
+  sites.simulation.network.swallowConnections(leader.machine.name, source.nodes[0].machine.name);
+  standby.must(leader, 'RAFT.TRANSFER_LEADER');
+  t.equal(client.next(), 3);
+});
+
+for (const event of ['reconnects', 'restarts', 'loses its node']) {
+  t.test(`an archive is counted once although it ${event}`, async (t) => {
+    const { sites, source, machine, pass, archive } = start([3]);
+    const follower = source.nodes.find((node) => !node.leads);
+    const tool = await archive('all', follower);
+    const client = sites.connect(source);
+    client.call('SET', 'k', 'v');
+    client.send('WAIT', 4, 6000);
+    await pass(1500);
+    if (event === 'reconnects')
+      sites.simulation.network.breakConnections(machine.name, follower.machine.name);
+    else if (event === 'restarts') {
+      tool.kill();
+      tool.start(follower.address);
+    } else follower.crash('kill');
+    await pass(5000);
+    t.equal(client.next(), 3);
+  });
+}

@@ -20,6 +20,11 @@ const ACK_MS = 1000;
 /** The connection has ended, or never began. */
 export class Broken extends Error {}
 
+interface NamedLogin extends Login {
+  /** The name by which the source knows all connections of this process. */
+  readonly consumer: string;
+}
+
 export interface LinkEvents {
   /** The source has introduced itself. May throw to end the link. */
   met?(coverage: Coverage | undefined, members: readonly string[], remote: Address): void;
@@ -49,15 +54,24 @@ export class FeedLink implements SourceEvents {
   #isPaused = false;
   #isOver = false;
 
-  constructor(login: Login, address: Address, sink: Sink, events: LinkEvents) {
-    const { world, tls, user, password } = login;
+  constructor(login: NamedLogin, address: Address, sink: Sink, events: LinkEvents) {
+    const { world, tls, user, password, consumer } = login;
     this.#login = login;
     this.#sink = sink;
     this.#events = events;
     this.#silentUntil = world.clock.monotonic() + CONNECT_MS;
     const { position, wantsKeys, scope } = sink;
     const protocol = new SourceProtocol(
-      { user, password, port: 0, position, skipsKeys: !wantsKeys, isPortable: true, scope },
+      {
+        user,
+        password,
+        consumer,
+        port: 0,
+        position,
+        skipsKeys: !wantsKeys,
+        isPortable: true,
+        scope,
+      },
       this,
     );
     this.#socket = world.network.connect(

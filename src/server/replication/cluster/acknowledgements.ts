@@ -75,6 +75,13 @@ export class Acknowledgements {
     }
   }
 
+  /** A replica of this node has gone, and may return under another name. */
+  withdraw(replica: Replica, name: string): void {
+    if (replica.keyspace.level < FIFTH_LEVEL) return;
+    if (replica.isLeader) this.#stored.forget(name);
+    else this.#leaders.call(ownGroupOf(replica), ['FEED', 'LEAVE', name], () => {});
+  }
+
   /** Updates the counts when all groups have answered. It does nothing while a question is under way. */
   refresh(counts: readonly ConsumerCount[]): void {
     const { replica } = this.#host.node;

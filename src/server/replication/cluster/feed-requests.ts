@@ -126,6 +126,7 @@ export class FeedRequests {
     else if (request === 'KEEP') done(this.#exports.keepExport(session));
     else if (request === 'LEAVE') {
       this.#retention.leave(consumer);
+      this.#stored.forget(consumer);
       done(OK);
     } else done(SYNTAX);
   }

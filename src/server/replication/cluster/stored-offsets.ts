@@ -31,6 +31,10 @@ export class StoredOffsets {
     return true;
   }
 
+  forget(name: string): void {
+    this.#reports.delete(name);
+  }
+
   list(feed: RunningFeed, isOfCluster: boolean): StoredOffset[] {
     this.expire(feed);
     return [...this.#reports]

@@ -53,13 +53,22 @@ export class ReplicaLink extends ReplicaConnection<{ readonly time: number }> {
     return !this.isOfOneGroup && this.setup.wishes.port > 0;
   }
 
+  /** The name under which the leader is told of it. */
+  get consumer(): string {
+    const { wishes, host, connection } = this.setup;
+    const address = wishes.port > 0 ? `${this.facts.host}:${wishes.port}` : undefined;
+    return wishes.consumer ?? address ?? `${host.runId}-${connection.session.id}`;
+  }
+
   /** Its name and how far it has stored the feed. Null while it loads, when a balsa acknowledges 0. */
   get progress(): StoredOffset | null {
     if (this.phase !== 'online' || this.acknowledged === 0) return null;
-    const { host, port } = this.facts;
-    const name =
-      port > 0 ? `${host}:${port}` : `${this.setup.host.runId}-${this.setup.connection.session.id}`;
-    return [name, this.acknowledged];
+    return [this.consumer, this.acknowledged];
+  }
+
+  /** The same for all connections of one copy. Replicas behind one tunnel share their address. */
+  get identity(): unknown {
+    return this.setup.wishes.consumer ?? this;
   }
 
   /** It was disconnected only to learn a new id, and will ask for this offset next. */

@@ -107,7 +107,7 @@ export class Replicas implements LocalReplicas {
     host.events.memberTick.add((replica) => this.#tick(replica));
     host.events.sessionClosed.add(({ id }) => {
       const link = this.#links.get(id);
-      if (link instanceof ReplicaLink) this.#keepFor(link);
+      if (link instanceof ReplicaLink) this.#left(link);
       if (this.#links.delete(id) && this.#links.size === 0) this.#entries.cancel();
     });
   }
@@ -225,15 +225,13 @@ export class Replicas implements LocalReplicas {
     if (feed === null || replica === null || feed.newest < index) return 0;
     const offset = feed.offsetAfter(index);
     const online = this.#ownLinks.filter(({ phase }) => phase === 'online');
-    const count = online.filter(
-      ({ progress }) => progress !== null && progress[1] >= offset,
-    ).length;
-    if (asks && count < online.length && offset !== this.#askedFor) {
+    const reached = online.filter(({ progress }) => progress !== null && progress[1] >= offset);
+    if (asks && reached.length < online.length && offset !== this.#askedFor) {
       this.#askedFor = offset;
       this.#entries.askForAcks();
     }
     if (asks) this.#entries.look(replica, true);
-    return count;
+    return new Set(reached.map(({ identity }) => identity)).size;
   }
 
   get #hasConsumers(): boolean {
@@ -265,7 +263,9 @@ export class Replicas implements LocalReplicas {
     });
   }
 
-  #keepFor({ returnsAt, outflow }: ReplicaLink): void {
+  #left({ consumer, acknowledged, returnsAt, outflow }: ReplicaLink): void {
+    const { replica } = this.#host.node;
+    if (replica !== null && acknowledged > 0) this.acknowledgements.withdraw(replica, consumer);
     if (returnsAt === null || outflow === null) return;
     const offset = Math.min(returnsAt, this.#returning?.offset ?? returnsAt);
     this.#returning = { feed: outflow.feed, offset, until: this.#host.now() + RECONNECT_MS };

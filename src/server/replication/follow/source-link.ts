@@ -19,6 +19,7 @@ import { encodeCommand } from '../../../resp/command-encoder.ts';
 import { randomDigits } from '../../../world/random-digits.ts';
 import type { Address, Socket } from '../../../world/world.ts';
 import { monitoredWords } from '../../observe/monitors.ts';
+import { isLoneServer } from '../../policy/lone-server.ts';
 import { feedIds } from '../cluster/cursor.ts';
 import type { SourceKind } from '../failover/rules.ts';
 import { fitsBesideData } from '../files/capacity.ts';
@@ -130,6 +131,7 @@ export class SourceLink implements SourceEvents {
         ...login,
         host: replicaAnnounceIp,
         port,
+        consumer: isLoneServer(replica) ? undefined : replica.clusterId,
         position: state.position,
         former: state.former,
         scope: this.#wanted,
