@@ -1,4 +1,4 @@
-import type { ErrorReply } from '../../resp/reply.ts';
+import type { ErrorReply, Reply } from '../../resp/reply.ts';
 import type { SlotRange } from '../../slots/ranges.ts';
 import type { Position } from './position.ts';
 
@@ -31,6 +31,15 @@ export interface Coverage {
   readonly isChosen?: true | undefined;
   /** Where the source has been reached, as it sees that itself. */
   readonly address?: string;
+}
+
+/** The reply to REPLCONF GETEND, in the fields of INFO, by which a standby reads the end of a Redis's stream. */
+export function endText(
+  feed: { readonly id: string; readonly end: number },
+  isCopy: boolean,
+): string {
+  const role = isCopy ? 'slave' : 'master';
+  return `role:${role}\r\nmaster_replid:${feed.id}\r\nmaster_repl_offset:${feed.end}\r\n`;
 }
 
 /** What a connection has said with REPLCONF. */
@@ -101,6 +110,10 @@ export interface LocalReplicas {
   /** Takes the connection over, and answers on it. Returns why not, or null. */
   attach(session: { readonly id: number }, wishes: SyncWishes, from: Resumption): ErrorReply | null;
   list(): readonly ReplicaFacts[];
+  readonly acknowledgements: {
+    /** `done` gets an {@link endText} that covers all acknowledged writes; null: INFO tells all that is known. */
+    confirmEnd(done: (reply: Reply) => void): void;
+  };
   /** What ROLE and INFO give as the offset of a log entry: the index itself while there is no feed. */
   offsetOf(index: number): number;
   /** Addresses of the nodes that serve the same feed. */

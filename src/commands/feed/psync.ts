@@ -3,7 +3,7 @@ import { ErrorReply, isError, NO_REPLY, OK, type Reply, SimpleString } from '../
 import { readNumber } from '../args.ts';
 import type { LocalCommand, LocalContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
-import type { LocalSession } from '../local.ts';
+import { type LocalSession, Postponed } from '../local.ts';
 import {
   LONE_MARK,
   type LocalReplicas,
@@ -114,6 +114,8 @@ export const replconf: LocalCommand = {
     for (let i = 1; i < args.count; i += 2) {
       if (args.is(i, 'ACK') || args.is(i, 'GETACK')) return NO_REPLY;
       if (args.is(i, 'MEMBERS')) return membersReply(node.replication.replicas, session);
+      if (args.is(i, 'GETEND'))
+        return new Postponed((done) => node.replication.replicas.acknowledgements.confirmEnd(done));
       const [option, value] = [args.string(i).toLowerCase(), args.string(i + 1).toLowerCase()];
       if (option === 'scope') return scopeReply(node.replication.replicas, session, value);
       const refusal = note(

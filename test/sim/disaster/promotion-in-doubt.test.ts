@@ -36,3 +36,37 @@ t.test("a group that loses the head's answer does not ask again", async (t) => {
   sites.standby.pass(3000);
   t.same(operator.call('MSET', '{a}', '1', '{b}', '1'), 'OK', 'the promotion has taken effect');
 });
+
+for (const [role, port] of [
+  ['follower', 6400],
+  ['leader', 6379],
+]) {
+  t.test(`the offset of a ${role} that is cut off from its cluster proves nothing`, async (t) => {
+    const sites = new Sites(SEED, [3], [1]);
+    const { source, simulation } = sites;
+    const linked = source.nodes.find((node) => node.leads === (role === 'leader'));
+    const others = source.nodes.filter((node) => node !== linked);
+    sites.follow(0, { ...linked.address, port });
+    source.pass(2000);
+    for (const { machine } of others) {
+      simulation.network.cut(linked.machine.name, machine.name);
+      simulation.network.cut(machine.name, linked.machine.name);
+    }
+    const reply = sites.connect(sites.standby).call('REPLICAOF', 'NO', 'ONE');
+    t.match(reply, /^(OK unverified|-ERR .*FORCE)/);
+  });
+}
+
+t.test('a promotion waits for writes that a follower of the source has yet to get', async (t) => {
+  const sites = new Sites(SEED, [3], [1]);
+  const { source, simulation } = sites;
+  const leader = source.nodes.find((node) => node.leads);
+  const linked = source.nodes.findLast((node) => !node.leads);
+  sites.follow(0, { ...linked.address, port: 6400 });
+  source.pass(2000);
+  const writer = sites.connect(source);
+  simulation.network.setExtraDelay(leader.machine.name, linked.machine.name, 400);
+  writer.call('SET', 'k', 'v');
+  const operator = sites.connect(sites.standby);
+  t.same([operator.call('REPLICAOF', 'NO', 'ONE'), operator.call('GET', 'k')], ['OK', 'v']);
+});

@@ -1,10 +1,11 @@
-/** Finds out for WAIT how many copies have a client's writes, in whichever groups those are. */
-import { FIFTH_LEVEL } from '../../../base/feature-level.ts';
+/** Finds out for WAIT how many copies have a client's writes, and for a copy whether it has all. */
+import { FIFTH_LEVEL, FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import { Malformed, readPeerJson } from '../../../base/peer-json/read.ts';
 import { fanOut } from '../../../client/fan-out.ts';
+import { endText } from '../../../commands/feed/local-replicas.ts';
 import type { RunningFeed } from '../../../replica/feed/feed.ts';
 import type { Replica } from '../../../replica/replica.ts';
-import type { Reply } from '../../../resp/reply.ts';
+import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { ALL_SLOTS, normalized, without } from '../../../slots/ranges.ts';
 import { textIn } from '../../groups/calls/own-commands.ts';
 import { holdersOf } from '../../groups/cross-group/plan.ts';
@@ -80,6 +81,24 @@ export class Acknowledgements {
     if (replica.keyspace.level < FIFTH_LEVEL) return;
     if (replica.isLeader) this.#stored.forget(name);
     else this.#leaders.call(ownGroupOf(replica), ['FEED', 'LEAVE', name], () => {});
+  }
+
+  /** Answers REPLCONF GETEND. This node may be cut off or deposed, so it asks the leader. */
+  confirmEnd(done: (reply: Reply) => void): void {
+    const { replica } = this.#host.node;
+    if (replica === null || replica.keyspace.level < FOURTH_LEVEL || isLoneServer(replica)) {
+      done(null);
+      return;
+    }
+    this.#leaders.ask(ownGroupOf(replica), ['PROGRESS'], (reply) => {
+      if (isError(reply)) return done(reply);
+      const progress = readPeerJson<FeedProgress>('feedProgress', textIn(reply));
+      done(
+        progress instanceof Malformed
+          ? new ErrorReply(`ERR ${progress.describe("the leader's answer")}`)
+          : endText(progress, replica.keyspace.isFollowing),
+      );
+    });
   }
 
   /** Updates the counts when all groups have answered. It does nothing while a question is under way. */

@@ -1,4 +1,4 @@
-import { type Connection, NO_TIMEOUT, request } from '../../../client/connection.ts';
+import { Connection, NO_TIMEOUT } from '../../../client/connection.ts';
 import { ConnectionError } from '../../../client/errors.ts';
 import {
   FOLLOW_ENTRY,
@@ -119,7 +119,7 @@ export class CutOver {
       this.#refuse(
         'no cut with all its writes has arrived: this cluster lags, or a group of either side is down',
       );
-    else if (goal === null)
+    else if (goal === null || goal === 'unreachable')
       this.#refuse(`the source has not told its offset within ${CATCH_UP_MS / 1000} s`);
     else if (isSame) this.#refuse(`still behind: ${place}, and the source is at ${goal.offset}`);
     else this.#refuse("the source's present data has not been copied yet");
@@ -129,12 +129,20 @@ export class CutOver {
     const { world, settings } = this.#host;
     const { masteruser, masterauth, tlsReplication: tls } = settings;
     const login = masterauth === '' ? [] : [masteruser || 'default', masterauth];
-    const setup = { world, tls, login, timeout: NO_TIMEOUT };
-    this.#connection = request(setup, address, ['INFO', 'replication'], (reply) => {
+    const connection = new Connection({ world, tls, login, timeout: NO_TIMEOUT }, address);
+    this.#connection?.close();
+    this.#connection = connection;
+    // The offset in a balsa's INFO is that of one node, which may be cut off from its cluster.
+    if (this.#state.coverage !== undefined && this.#state.position?.cursor === undefined)
+      connection.send(['REPLCONF', 'GETEND', '*'], (reply) => {
+        if (tellsEnd(reply)) this.#answered(reply);
+      });
+    connection.send(['INFO', 'replication'], (reply) => {
+      if (this.isOver || this.#goal !== null) return;
       // A follower may not have applied the last writes yet.
-      const leader = mayBeFollower && !this.isOver ? leaderNamedIn(reply, this.#state) : null;
+      const leader = mayBeFollower ? leaderNamedIn(reply, this.#state) : null;
       if (leader !== null) this.#ask(leader, false);
-      else if (reply instanceof ConnectionError) this.#goal ??= 'unreachable';
+      else if (reply instanceof ConnectionError) this.#goal = 'unreachable';
       else this.#answered(reply);
     });
   }
@@ -181,4 +189,10 @@ export class CutOver {
     this.isOver = true;
     this.#connection?.close();
   }
+}
+
+/** Whether the reply to REPLCONF GETEND decides. A lone server and release 0.4 leave that to INFO. */
+function tellsEnd(reply: Reply): boolean {
+  if (reply === null || reply instanceof ConnectionError) return false;
+  return !isError(reply) || !reply.text.startsWith('ERR Unrecognized REPLCONF');
 }
