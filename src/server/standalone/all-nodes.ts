@@ -6,6 +6,7 @@ import {
   readPeerJson,
   type SchemaName,
 } from '../../base/peer-json/read.ts';
+import { outcomeOf } from '../../client/errors.ts';
 import { fanOut } from '../../client/fan-out.ts';
 import type { GroupClient } from '../../client/group-client.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
@@ -38,7 +39,7 @@ export interface NodeRef {
 export interface NodeRequest {
   readonly kind: string;
   readonly body: unknown;
-  /** A node that does not answer in time counts as down. Only for requests that look something up. */
+  /** A node or group that does not answer in time counts as down. Only for requests that look something up. */
   readonly skipsSilent?: boolean;
 }
 
@@ -175,9 +176,10 @@ export class AllNodes {
     const client = this.#clients.get(group) ?? calls.client(group);
     this.#clients.set(group, client);
     const words = ['RAFT.SLOTS', 'NODES', group, `${only}`, Buffer.from(request, 'utf8')];
-    client.call(words, { timeout: calls.timeout, isIdempotent: true }, (reply) =>
-      done(answersIn(group, only, reply)),
-    );
+    client.call(words, { timeout: calls.timeout, isIdempotent: true }, (reply) => {
+      const isSilent = isError(reply) && outcomeOf(reply) === 'unknown';
+      done(isSilent && skipsSilent(request) ? [] : answersIn(group, only, reply));
+    });
   }
 
   #closeAllBut(groups: readonly string[]): void {

@@ -31,6 +31,17 @@ for (const [group, whose] of ['its own', 'another'].entries()) {
   });
 }
 
+t.test('another group is down', async (t) => {
+  const [node] = s.groups[2].nodes;
+  const client = connect(s.leader(0));
+  const id = connect(s.leader(1)).call('CLIENT', 'ID');
+  node.crash('kill');
+  t.match(client.call('CLIENT', 'LIST'), `id=${id} `);
+  t.match(client.call('CLIENT', 'KILL', 'TYPE', 'pubsub'), /^-ERR the command has not reached/);
+  node.restart();
+  s.pass(3000);
+});
+
 t.test("the leader's machine hangs", async (t) => {
   const leader = s.leader(0);
   leader.machine.pause(60_000);
