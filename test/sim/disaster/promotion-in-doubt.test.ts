@@ -70,3 +70,20 @@ t.test('a promotion waits for writes that a follower of the source has yet to ge
   const operator = sites.connect(sites.standby);
   t.same([operator.call('REPLICAOF', 'NO', 'ONE'), operator.call('GET', 'k')], ['OK', 'v']);
 });
+
+for (const [told, ...words] of [[0], [0, 'FORCE'], [1]]) {
+  t.test(
+    `a group without slots promotes the one that has them all: ${[told, ...words]}`,
+    async (t) => {
+      const sites = new Sites(SEED, [1], [1, 1]);
+      const { standby } = sites;
+      t.equal(standby.move(1, 0, '8192-16383'), 'OK');
+      sites.follow(told);
+      sites.write(['SET', 'a', 1]);
+      sites.compared();
+      const operator = sites.connect(standby, 1);
+      t.equal(operator.call('REPLICAOF', 'NO', 'ONE', ...words), 'OK');
+      t.equal(operator.call('INCR', 'a'), 2);
+    },
+  );
+}

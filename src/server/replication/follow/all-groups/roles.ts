@@ -106,23 +106,25 @@ function tryPromotion(
 }
 
 function whyNoPromotion(groups: ReadonlyMap<string, GroupFacts>, isForced: boolean): string | null {
+  const areSeveral = groups.size > 1;
   for (const [group, { state, isLoading }] of groups) {
     if (state === null) continue;
-    if (state.head === undefined)
+    if (state.head === undefined && areSeveral)
       return `group ${group} follows ${sourceName(state)} on its own. Send REPLICAOF NO ONE to its main port first`;
     const why = state.halt ?? (isLoading ? 'the dataset is only partly loaded' : null);
     if (why !== null && !isForced) return `group ${group} has no whole copy: ${why}. ${FORCE_HINT}`;
   }
   const states = [...groups.values()].map(({ state }) => state);
-  if (isForced || states.every((state) => state === null) || areInStep(states)) return null;
+  const agree = !areSeveral || states.every((state) => state === null) || areInStep(states);
+  if (isForced || agree) return null;
   return `the groups have not stopped at the same point of the source's writes. ${FORCE_HINT}`;
 }
 
-/** The group that the last REPLICAOF has made the head; null: none follows. */
+/** The group that the last REPLICAOF has made the head, or the only one; null: none follows. */
 function headOf(groups: ReadonlyMap<string, GroupFacts>): string | null {
-  const [latest] = [...groups.values()]
-    .flatMap(({ state }) =>
-      state?.head === undefined ? [] : [{ head: state.head, generation: state.generation ?? 0 }],
+  const [latest] = [...groups]
+    .flatMap(([group, { state }]) =>
+      state === null ? [] : [{ head: state.head ?? group, generation: state.generation ?? 0 }],
     )
     .sort((a, b) => b.generation - a.generation || (b.head > a.head ? 1 : -1));
   return latest?.head ?? null;
