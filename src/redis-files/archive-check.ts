@@ -118,6 +118,9 @@ function* checkWrites(file: InputFile, ofBase: number, mark: Mark | null): Work<
       return damaged('the writes are damaged from here on: a checksum is missing');
     }
     checksum = yield* checksumOfNext(window, header.length, checksum);
+    // After a power cut, the unsynced part of a file may have its length but not its bytes.
+    if (checksum !== header.checksum && mark !== null && start >= synced)
+      return withTail(file, start, false);
     if (checksum !== header.checksum || (start < synced && end > synced))
       return damaged(`the writes up to offset ${end} are damaged: their checksum does not match`);
     intact = end;
@@ -128,9 +131,9 @@ function* checkWrites(file: InputFile, ofBase: number, mark: Mark | null): Work<
 function withTail(file: InputFile, offset: number, mayBeOfRedis: boolean): Integrity {
   const place = placeText({ file: file.path, offset });
   if (offset === file.size) return { size: offset, problem: null, warning: null };
-  if (mayBeOfRedis && !/^#(C|$)/.test(file.text(offset, 2)))
+  if (mayBeOfRedis && /^(\*|#T)/.test(file.text(offset, 2)))
     return { size: file.size, problem: null, warning: `${place}: what follows has no checksums` };
-  const warning = `${place}: the file ends inside this block of writes, which is left out`;
+  const warning = `${place}: this block of writes is torn, and is left out with all behind it`;
   return { size: offset, problem: null, warning };
 }
 

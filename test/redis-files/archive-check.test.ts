@@ -103,23 +103,22 @@ t.test('a manifest must list both files, until a Redis has rewritten the folder'
   t.equal(checked({ ...rewritten, [MANIFEST]: 'file new.rdb seq 2 type b\n' }), null);
 });
 
-t.test(
-  'behind the synced writes, a torn block is left out and a damaged one refused',
-  async (t) => {
-    const size = SYNCED.length;
-    for (let length = 1; length < UNSYNCED.length; length++) {
-      const found = checked({ [WRITES]: SYNCED + UNSYNCED.slice(0, length) });
-      t.match(found, { size, problem: null, warning: /left out/ });
-    }
-    t.match(checked({ [WRITES]: SYNCED + UNSYNCED }), {
-      size: size + UNSYNCED.length,
-      problem: null,
-    });
-    const damaged = { [WRITES]: SYNCED + UNSYNCED.replace('DEL', 'GET') };
-    t.match(checked(damaged), { size, problem: /damaged/ });
-    t.match(checked(damaged, true), { size, problem: null }, 'follow cuts it off');
-  },
-);
+t.test('behind the synced writes, a torn block is left out', async (t) => {
+  const size = SYNCED.length;
+  for (let length = 1; length < UNSYNCED.length; length++) {
+    const found = checked({ [WRITES]: SYNCED + UNSYNCED.slice(0, length) });
+    t.match(found, { size, problem: null, warning: /left out/ });
+  }
+  t.match(checked({ [WRITES]: SYNCED + UNSYNCED }), {
+    size: size + UNSYNCED.length,
+    problem: null,
+  });
+  for (const tail of [UNSYNCED.replace('DEL', '\0\0\0'), '\0'.repeat(4096)]) {
+    const torn = { [WRITES]: SYNCED + tail };
+    t.match(checked(torn), { size, problem: null, warning: /left out/ });
+    t.match(checked(torn, true), { size, problem: null, warning: null }, 'follow cuts it off');
+  }
+});
 
 t.test('what a Redis has appended is loaded with a warning', async (t) => {
   const writes = SYNCED + aof(['DEL', 'k']).toString('latin1');
