@@ -88,3 +88,17 @@ for (const event of ['reconnects', 'restarts', 'loses its node']) {
     t.equal(client.next(), 3);
   });
 }
+
+t.test('the link that a standby has given up does not hold back its count', async (t) => {
+  const sites = new Sites(SEED, [3], [1]);
+  const { source, standby, simulation } = sites;
+  const leader = source.nodes.find((node) => node.leads);
+  sites.follow(0, leader.address);
+  source.pass(2000);
+  simulation.network.swallowConnections(leader.machine.name, standby.nodes[0].machine.name);
+  simulation.network.cut(standby.nodes[0].machine.name, leader.machine.name);
+  source.pass(15_000);
+  const client = sites.connect(source);
+  const waited = () => client.call('INCR', 'n') && client.call('WAIT', 3, 1500);
+  t.same(Array.from({ length: 10 }, waited), new Array(10).fill(3));
+});

@@ -27,6 +27,8 @@ export class StoredOffsets {
   note(feed: RunningFeed, name: string, report: Report): boolean {
     this.expire(feed);
     if (this.#reports.size >= MAX_COPIES && !this.#reports.has(name)) return false;
+    // A connection that the copy has given up may still be reported.
+    if (report.offset < (this.#reports.get(name)?.offset ?? 0)) return true;
     this.#reports.set(name, { ...report, until: this.#now() + REPORT_LIFETIME });
     return true;
   }
