@@ -87,6 +87,39 @@ t.test('a rollback within one term is found too, also under another address', as
   t.same(contentOfAll(sites.standby), before);
 });
 
+t.test('a rollback is found although the source has a group without slots by then', async (t) => {
+  const sites = following([1], [1]);
+  const rollBack = snapshotOf(sites.source.groups[0]);
+  sites.write(...keys('old', 3));
+  const [before] = sites.compared();
+  sites.standby.nodes[0].crash('kill');
+  rollBack();
+  sites.source.pass(1000);
+  sites.addGroup(1);
+  sites.standby.nodes[0].restart();
+  sites.source.pass(8000);
+  t.match(sites.info(), { source_state: 'halted', source_problem: 'an earlier state' });
+  t.same(contentOfAll(sites.standby), before);
+});
+
+t.test('a repeated REPLICAOF at a group without slots keeps the position', async (t) => {
+  const sites = new Sites(SEED, [1], [1, 1]);
+  sites.standby.move(1, 0, '8192-16383');
+  sites.follow();
+  sites.source.pass(2000);
+  const rollBack = snapshotOf(sites.source.groups[0]);
+  sites.write(...keys('old', 3));
+  const [before] = sites.compared();
+  t.match(sites.follow(1), /^OK Already/);
+  sites.source.nodes[0].crash('kill');
+  t.equal(sites.follow(1, { ...sites.source.nodes[0].address, port: 6400 }), 'OK');
+  sites.source.nodes[0].restart();
+  rollBack();
+  sites.source.pass(8000);
+  t.match(sites.info(), { source_state: 'halted' });
+  t.same(contentOfAll(sites.standby), before);
+});
+
 t.test('a standby that had none of the lost writes continues', async (t) => {
   const sites = following([1], [1]);
   sites.standby.nodes[0].crash('kill');

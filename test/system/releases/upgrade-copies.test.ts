@@ -1,4 +1,5 @@
 /** Rolling upgrades of a source and its standby, in either order (`make upgrade`). */
+import { cpSync, rmSync } from 'node:fs';
 import t from 'tap';
 import { NEWEST_LEVEL } from '../../../src/base/feature-level.ts';
 import { admin, folderOf } from '../../support/admin-fixture.ts';
@@ -91,3 +92,28 @@ for (const sizes of [[3], [1, 3]]) {
     );
   }
 }
+
+t.test('a standby halts if its source goes back to the previous release', { skip }, async (t) => {
+  const [source, standby] = [new RealGroups(), new RealGroups()];
+  t.teardown(() => Promise.all([source.stop(), standby.stop()]));
+  await Promise.all([formOld(source, [1]), formOld(standby, [1])]);
+  const [[front], [copy]] = [source.nodes, standby.nodes];
+  const saved = `${folderOf(t)}/volume`;
+  await plain(front, 'MSET', ...Array.from({ length: 200 }, (_, i) => i));
+  await plain(copy, 'REPLICAOF', '127.0.0.1', front.port);
+  await caughtUp(copy);
+  await front.stop();
+  cpSync(front.dir, saved, { recursive: true });
+  for (const node of [front, copy]) await restart(node, SERVER);
+  await eventually('the rise', async () => (await levelOf(front)) === NEWEST_LEVEL || undefined);
+  await plain(front, 'SET', 'confirmed', 'yes');
+  await caughtUp(copy);
+
+  await front.stop();
+  rmSync(front.dir, { recursive: true });
+  cpSync(saved, front.dir, { recursive: true });
+  await restart(front, OLD);
+  const hasHalted = async () => (await copy.info('replication'))['source_state'] === 'halted';
+  await eventually('a halt', async () => (await hasHalted()) || undefined);
+  t.equal(await plain(copy, 'GET', 'confirmed'), 'yes');
+});

@@ -1,8 +1,13 @@
 /** How a consumer's position relates to a source of several groups. */
-import { type FeedPosition, type Relation, relationOf } from '../../../commands/feed/ancestry.ts';
+import {
+  type FeedPosition,
+  provesHistory,
+  type Relation,
+  relationOf,
+} from '../../../commands/feed/ancestry.ts';
 import type { Position } from '../../../commands/feed/position.ts';
 import type { Replica } from '../../../replica/replica.ts';
-import { type Place, parseCursor } from './cursor.ts';
+import { feedIds, type Place, parseCursor } from './cursor.ts';
 
 /**
  * How far a consumer has read the feed of a group. With parts that were moved up, that is beyond its
@@ -62,6 +67,26 @@ export function relationToCluster(
       return left.includes(place.group) ? 'behind' : relationOf(keyspace, extentOf(place));
     }),
   );
+}
+
+/** A position, and the group in whose feed it is unless its cursor names those. */
+export interface GroupPosition extends Pick<Position, 'id' | 'cursor'> {
+  readonly group: string | undefined;
+}
+
+/**
+ * For a consumer that was told no relation to a `file`. A group that has issued a provable position would
+ * have recognized it, so it has gone back, perhaps to an earlier release.
+ */
+export function impliedRelation(
+  position: GroupPosition,
+  file: GroupPosition,
+): Relation | undefined {
+  const groupsOf = ({ cursor, group }: GroupPosition): (string | undefined)[] =>
+    parseCursor(cursor ?? '')?.places.map((place) => place.group) ?? [group];
+  const asked = groupsOf(file);
+  const hasAsked = groupsOf(position).some((group) => group !== undefined && asked.includes(group));
+  return hasAsked && feedIds(position).every(provesHistory) ? 'forked' : undefined;
 }
 
 /** A loss in any group counts, and `behind` needs the proof of all. */

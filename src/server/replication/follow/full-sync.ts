@@ -12,6 +12,7 @@ import type { Replica } from '../../../replica/replica.ts';
 import { holdersOf } from '../../groups/cross-group/plan.ts';
 import { coverageFor } from '../cluster/coverage.ts';
 import { feedIds } from '../cluster/cursor.ts';
+import { impliedRelation } from '../cluster/relations.ts';
 import { whyTooLarge } from '../files/capacity.ts';
 import type { FollowHost } from './follow-host.ts';
 import { type Encounter, keptCopy, lossOf } from './loss.ts';
@@ -53,9 +54,10 @@ export interface Received {
  * `wait` while other groups are asked. Throws a {@link FileProblem}, or what `admit` throws, before the
  * first.
  */
-export function* fullSync(host: FollowHost, replica: Replica, received: Received): FullSync {
+export function* fullSync(host: FollowHost, replica: Replica, told: Received): FullSync {
   const { world, settings, logger, config } = host;
   const { keyspace } = replica;
+  const received = { ...told, relation: relationTo(replica, told) };
   const { path, id, offset, cursor, routing, relation, state, mayKeep, admit } = received;
   const overlap = yield* sampleIfUnproven(host, replica, received);
   const file = new InputFile(world.files, path);
@@ -107,6 +109,16 @@ export function* fullSync(host: FollowHost, replica: Replica, received: Received
   } finally {
     file.close();
   }
+}
+
+function relationTo({ keyspace }: Replica, received: Received): Relation | undefined {
+  const { relation, state, offered } = received;
+  const position = state.position ?? state.former;
+  if (relation !== undefined || position === undefined) return relation;
+  return impliedRelation(
+    { ...position, group: copiedFrom(keyspace)?.groups[0] },
+    { ...received, group: offered?.groups[0] },
+  );
 }
 
 function* sampleIfUnproven(

@@ -25,8 +25,10 @@ export function followAll(host: FollowHost, source: Address, done: Done): void {
   let isFollowed = false;
   const divide: Divide = (groups) => {
     const states = [...groups.values()].map(({ state }) => state);
-    const common = areInStep(states) ? states[0] : null;
-    const runs = groups.has(common?.head ?? '') && states.every((state) => state?.halt === null);
+    const isOnly = groups.size === 1;
+    const common = isOnly || areInStep(states) ? states[0] : null;
+    const hasHead = isOnly || groups.has(common?.head ?? '');
+    const runs = hasHead && states.every((state) => state?.halt === null);
     isFollowed = runs && common != null && sourceName(common) === sourceName(source);
     if (isFollowed) return NOTHING;
     const { self } = crossGroup.view.state;
