@@ -33,7 +33,7 @@ export interface Coverage {
   readonly address?: string;
 }
 
-/** The reply to REPLCONF GETEND, in the fields of INFO, by which a standby reads the end of a Redis's stream. */
+/** The reply to REPLCONF GETEND. It has the fields of INFO, which a standby reads from other sources. */
 export function endText(
   feed: { readonly id: string; readonly end: number },
   isCopy: boolean,
@@ -111,7 +111,7 @@ export interface LocalReplicas {
   attach(session: { readonly id: number }, wishes: SyncWishes, from: Resumption): ErrorReply | null;
   list(): readonly ReplicaFacts[];
   readonly acknowledgements: {
-    /** `done` gets an {@link endText} that covers all acknowledged writes; null: INFO tells all that is known. */
+    /** `done` gets an {@link endText} that covers all acknowledged writes, or null if INFO must do. */
     confirmEnd(done: (reply: Reply) => void): void;
   };
   /** What ROLE and INFO give as the offset of a log entry: the index itself while there is no feed. */

@@ -39,7 +39,7 @@ export interface NodeRef {
 export interface NodeRequest {
   readonly kind: string;
   readonly body: unknown;
-  /** A node or group that does not answer in time counts as down. Only for requests that look something up. */
+  /** A node or group that does not answer in time counts as down. Only for lookups. */
   readonly skipsSilent?: boolean;
 }
 

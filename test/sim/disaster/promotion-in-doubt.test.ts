@@ -1,4 +1,4 @@
-/** A promotion that may lack writes of the source is never answered with a plain OK, or as if it had not run. */
+/** A promotion that may lack writes of the source gets no plain OK, and no refusal if it has run. */
 import t from 'tap';
 import { SEED } from '../../support/seed.ts';
 import { Sites } from './sites.ts';

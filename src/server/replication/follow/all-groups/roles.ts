@@ -71,7 +71,7 @@ export function cutOverAll(host: FollowHost, done: Done): void {
   });
 }
 
-/** The head takes writes, and probably all others do. An error that a repetition cannot end stays as it is. */
+/** The head takes writes by now, so the reply must not promise that nothing has changed. */
 function inDoubt(error: ErrorReply): ErrorReply {
   if (outcomeOf(error) !== 'not-run') return error;
   return new ErrorReply(`TIMEOUT not all groups have confirmed the promotion: ${error.text}`);
