@@ -375,13 +375,15 @@ export class Dispatcher {
     const replica = this.#replica();
     const { command } = task;
     const { locks } = this.#host.groups;
+    const meetsLocks = locks.concerns(replica, command);
+    if (meetsLocks && locks.followsLockedRead(replica, session, task)) {
+      this.#wait(session, task, EARLIER_COMMANDS);
+      return;
+    }
     const obstacle =
       (command.kind !== 'local' && checksRights(command)
         ? this.#indexer.admit(replica, { command, request }, lastWait(session))
-        : null) ??
-      (locks.concerns(replica, command)
-        ? locks.admit(replica, task, request, lastWait(session))
-        : null);
+        : null) ?? (meetsLocks ? locks.admit(replica, task, request, lastWait(session)) : null);
     if (obstacle !== null) {
       if (obstacle.kind === 'wait') this.#wait(session, task, obstacle);
       else this.#answer(session, task, obstacle.reply);

@@ -151,6 +151,21 @@ export class LockQueue {
     return keyspace.crossGroup.ledger.hasLocks || this.#appended.size > 0 || isOfProtocol(command);
   }
 
+  /**
+   * Whether a write must wait for its client's earlier reads. Those run when the write is applied, at the
+   * latest, and would fail if a lock has come between.
+   */
+  followsLockedRead({ keyspace }: Replica, { replies }: Session, arriving: Arriving): boolean {
+    if (arriving.isRead || isOfProtocol(arriving.command)) return false;
+    const isLocked = (slot: number): boolean => {
+      const claim = { slots: [slot], isShared: true };
+      return (
+        (keyspace.crossGroup.ledger.conflict(claim) ?? this.#appended.conflict(claim)) !== undefined
+      );
+    };
+    return replies.lastReadsExceed(0, ({ slot }) => Number(slot >= 0 && isLocked(slot)));
+  }
+
   /** Returns null if the command may run now. `last` is the wait that it comes from. */
   admit(
     replica: Replica,
