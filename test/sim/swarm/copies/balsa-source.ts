@@ -71,7 +71,7 @@ export class BalsaSource extends Source {
     const losses = `${keys.losses} ${fleet.lostGroups.length}${restored.map((one) => one.clusterId)}`;
     if (losses === this.#losses) return;
     this.#losses = losses;
-    this.lostAt = now;
+    this.losses.push(now);
     if (conditions.held(['load'], now)) this.replacedAt = now;
   }
 

@@ -53,9 +53,12 @@ export function judgeComplete(
 ): void {
   source.update();
   const present = source.present();
+  // A later rollback to another volume can bring back what the source lacked at that time.
+  const lostAt = source.lostAt > time ? source.losses.findLast((at) => at <= time) : undefined;
   const missing = [...source.writes.values()].filter(
     (write) =>
       write.acknowledgedAt < time &&
+      write.acknowledgedAt >= (lostAt ?? 0) &&
       write.tags.some(
         (tag) => present.has(tag + write.id) && !holds(contents, { id: write.id, tags: [tag] }),
       ),

@@ -29,8 +29,8 @@ export abstract class Source {
   /** By id. */
   readonly writes: Map<string, Write> = new Map();
   readonly copies: Copy[] = [];
-  /** When it last lost data, or something happened that the manual says a copy takes for that. */
-  lostAt: number = Number.NEGATIVE_INFINITY;
+  /** When it lost data, or something happened that the manual says a copy takes for that. */
+  readonly losses: number[] = [];
   /** When it last replaced its data in a way that the manual lets a copy follow. */
   replacedAt: number = Number.NEGATIVE_INFINITY;
   readonly run: Run;
@@ -45,6 +45,10 @@ export abstract class Source {
   abstract readonly machines: readonly string[];
   /** Whether the times in its stream are true ones. */
   abstract readonly tellsTime: boolean;
+
+  get lostAt(): number {
+    return this.losses.at(-1) ?? Number.NEGATIVE_INFINITY;
+  }
 
   /** Undefined: no server of it is ready. */
   abstract address(random: Prng): Address | undefined;

@@ -132,7 +132,7 @@ export const sourceLoss: Feature = {
     if (source === undefined) return false;
     await awaitCopied(source);
     const lost = (): void => {
-      source.lostAt = run.now;
+      source.losses.push(run.now);
       perhapsUnseen(source, random);
     };
     const loss = { site, watch: source.watch, lost, meanwhile: () => awaitCopied(source) };
