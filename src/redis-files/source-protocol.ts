@@ -30,7 +30,7 @@ export interface Greeting {
   readonly port: number;
   /** The host that it is listed with. Absent or empty: that of the connection. */
   readonly host?: string;
-  /** Its name on all its connections. Absent: its address stays the same, and will do. */
+  /** The name that the replica gives on every connection. Without one, its address identifies it. */
   readonly consumer?: string | undefined;
   readonly position: Position | null;
   /** What its data stands for, if it has no position to continue from. */

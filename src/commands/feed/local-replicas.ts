@@ -57,7 +57,7 @@ export interface SyncWishes {
   /** Where it listens; empty and 0: it has not said. */
   host: string;
   port: number;
-  /** What it calls itself on all its connections, so that WAIT counts it once. */
+  /** The name that the replica gives on every connection, so that WAIT counts it once. */
   consumer?: string;
   /** What its handshake shows it to be. `other` may lack deadlines of hash fields. */
   server: 'balsa' | 'redis-8' | 'valkey-9' | 'other';

@@ -76,7 +76,7 @@ export class Acknowledgements {
     }
   }
 
-  /** A replica of this node has gone, and may return under another name. */
+  /** Stops counting a replica that has disconnected, since it may return under another name. */
   withdraw(replica: Replica, name: string): void {
     if (replica.keyspace.level < FIFTH_LEVEL) return;
     if (replica.isLeader) this.#stored.forget(name);

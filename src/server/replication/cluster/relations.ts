@@ -75,8 +75,8 @@ export interface GroupPosition extends Pick<Position, 'id' | 'cursor'> {
 }
 
 /**
- * For a consumer that was told no relation to a `file`. A group that has issued a provable position would
- * have recognized it, so it has gone back, perhaps to an earlier release.
+ * Returns the relation if the source has sent `file` without one. A group at level 5 recognizes the positions
+ * that it has issued, so one that does not has been rolled back, perhaps to an earlier release.
  */
 export function impliedRelation(
   position: GroupPosition,

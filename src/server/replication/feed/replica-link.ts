@@ -53,7 +53,7 @@ export class ReplicaLink extends ReplicaConnection<{ readonly time: number }> {
     return !this.isOfOneGroup && this.setup.wishes.port > 0;
   }
 
-  /** The name under which the leader is told of it. */
+  /** The name under which this node reports the replica's offset to the leader. */
   get consumer(): string {
     const { wishes, host, connection } = this.setup;
     const address = wishes.port > 0 ? `${this.facts.host}:${wishes.port}` : undefined;
@@ -66,7 +66,7 @@ export class ReplicaLink extends ReplicaConnection<{ readonly time: number }> {
     return [this.consumer, this.acknowledged];
   }
 
-  /** The same for all connections of one copy. Replicas behind one tunnel share their address. */
+  /** Links with one identity count once. The address is none, since replicas behind a tunnel share it. */
   get identity(): unknown {
     return this.setup.wishes.consumer ?? this;
   }
