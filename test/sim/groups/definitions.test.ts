@@ -1,5 +1,6 @@
 import t from 'tap';
 import { allStamps } from '../../../src/commands/definitions/stamps.ts';
+import { ErrorReply } from '../../../src/resp/reply.ts';
 import { nodeProblems } from '../../../src/status/node-problems.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { pipeline } from '../scene.ts';
@@ -195,4 +196,20 @@ t.test('commands on several groups wait for one that is about to get the users',
     first.map((client) => client.next()),
     ['OK', 0, []],
   );
+});
+
+t.test('a group gets the users as soon as it takes writes again', async (t) => {
+  // A call is given up after ten seconds, so these outages end around that moment.
+  for (let outage = 9500; outage < 12_000; outage += 250) {
+    const s = sharded(1, [1, 1], STANDALONE);
+    const { server } = s.leader(1);
+    const run = server.own.run;
+    server.own.run = (_, done) => done(new ErrorReply('MISCONF The Raft log is full'));
+    new PlainClient(s.simulation, s.leader(0)).send('ACL', 'SETUSER', 'ann', 'on');
+    s.pass(outage);
+    t.notOk(server.access.has('ann'));
+    server.own.run = run;
+    s.pass(200);
+    t.ok(server.access.has('ann'), `after ${outage} ms`);
+  }
 });

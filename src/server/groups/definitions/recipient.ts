@@ -161,12 +161,14 @@ export class Recipient {
 
   #fail(why: string): void {
     const { settings, logger } = this.#host;
+    const hasTimedOut = why.startsWith('TIMEOUT');
     // The exchange of slot maps reports groups that do not answer.
-    if (!this.#hasFailed && !why.startsWith('TIMEOUT'))
+    if (!this.#hasFailed && !hasTimedOut)
       logger.warning(`Cannot send users, functions and scripts to group ${this.#group}: ${why}`);
     this.#isBusy = false;
     this.#hasFailed = true;
     this.isLate = true;
-    this.#offerAt = this.#host.now() + settings.raftElectionTimeout;
+    // A call that times out has paced its own attempts, and a pause would leave the group with old users.
+    this.#offerAt = this.#host.now() + (hasTimedOut ? 0 : settings.raftElectionTimeout);
   }
 }
