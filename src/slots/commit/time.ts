@@ -1,5 +1,11 @@
 /** A transaction has one time in all its groups. These are the rules for it: see "Time" in SPEC.md. */
 
+/**
+ * Clocks that differ by fewer milliseconds count as equal. A transaction may hold its locks for that long
+ * while it waits for the slower clock, so this must stay far below a lock's timeout.
+ */
+export const CLOCK_TOLERANCE = 200;
+
 /** The times at which a part's keys are as the part has found them, unless a command changes them. */
 export interface Span {
   /** The group's clock when the part ran. */

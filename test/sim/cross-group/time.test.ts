@@ -167,6 +167,17 @@ t.test('a commit by recovery runs at the time of the transaction', async (t) => 
   t.same([a > 0, c], [true, a]);
 });
 
+t.test('a key keeps its time to live between groups whose clocks are 700 ms apart', async (t) => {
+  for (const client of twoGroups(700).clients) {
+    for (const [from, to] of ['ab', 'ba']) {
+      client.call('SET', from, 1, 'PX', 5000);
+      client.call('RENAME', from, to);
+      const left = client.call('PTTL', to);
+      t.ok(Math.abs(left - 5000) < 50, `${left} ms are left`);
+    }
+  }
+});
+
 t.test('a time to live holds in groups whose clocks are an hour apart', async (t) => {
   for (const client of twoGroups(3_600_000).clients) {
     exec(client, ['SETEX', 'a', 100, 1], ['SETEX', 'b', 100, 1]);
@@ -181,6 +192,19 @@ t.test('a time to live holds in groups whose clocks are an hour apart', async (t
     t.same(exec(client, ['TTL', 'a'], ['TTL', 'b'], ['DEL', 'a', 'b']), [100, 100, 2]);
   }
 });
+
+for (const ahead of [150, 300, 950]) {
+  t.test(`clocks that are ${ahead} ms apart hold no transaction up for long`, async (t) => {
+    const { s, clients } = twoGroups(ahead);
+    for (const client of clients) {
+      // The key is in the group that is behind, and has already expired by the other group's clock.
+      client.call('SET', 'b', 1, 'PX', 100);
+      const start = s.simulation.now;
+      exec(client, ['KEYS', '*'], ['MSET', '{a}n', 1, '{b}n', 1]);
+      t.ok(s.simulation.now - start < 300, `it took ${s.simulation.now - start} ms`);
+    }
+  });
+}
 
 t.test('a group at level 3 takes part in all kinds of transactions', async (t) => {
   for (const client of twoGroups(0, ['--raft.max-feature-level', '3']).clients) {

@@ -8,8 +8,11 @@ import { GAP } from './keys.ts';
 import { pick } from './random.ts';
 import type { Run } from './run.ts';
 
-/** Errors of wall clocks, in ms. A move is refused between groups that differ by much. */
-const OFFSETS: readonly number[] = [0, 300, -700, 5000, 45_000, -45_000];
+/**
+ * Errors of wall clocks, in ms. Transactions wait for a group that is a little behind, and a move is refused
+ * between groups that differ by much.
+ */
+const OFFSETS: readonly number[] = [0, 100, 300, -700, 5000, 45_000, -45_000];
 
 export function clockOffset(random: Prng): number {
   return pick(random, OFFSETS);

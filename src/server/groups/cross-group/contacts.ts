@@ -1,4 +1,4 @@
-import { MAX_SKEW } from '../../../replica/log-clock.ts';
+import { CLOCK_TOLERANCE } from '../../../slots/commit/time.ts';
 import { type ClockBounds, narrowed } from '../calls/clock-bounds.ts';
 import type { GroupAnswer } from './work.ts';
 
@@ -62,6 +62,6 @@ export class Contacts {
     if (one === undefined || other === undefined) return undefined;
     if (this.#hasOneClock) return 0;
     const [least, most] = [one.low - other.high, one.high - other.low];
-    return least < MAX_SKEW && most > -MAX_SKEW ? 0 : Math.round((least + most) / 2);
+    return least < CLOCK_TOLERANCE && most > -CLOCK_TOLERANCE ? 0 : Math.round((least + most) / 2);
   }
 }

@@ -1,7 +1,7 @@
 import type { Log } from '../../../../raftlog/index.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
-import { MAX_SKEW } from '../../../../src/replica/log-clock.ts';
 import type { LogSpace } from '../../../../src/replica/space/log-space.ts';
+import { CLOCK_TOLERANCE } from '../../../../src/slots/commit/time.ts';
 import { SLOTS } from '../../../../src/slots/key-slot.ts';
 import { countSlots } from '../../../../src/slots/ranges.ts';
 import { heldBy } from '../../../../src/slots/state.ts';
@@ -207,7 +207,8 @@ function awaitsClock(groups: readonly Group[]): boolean {
     [...leader.replica.keyspace.crossGroup.ledger.locks.values()].some(({ home, until }) => {
       const [own, atHome] = [times.get(id), times.get(home)];
       // A coordinator can prove a difference only beyond its round trip.
-      const countsAsEqual = (time: number): boolean => Math.abs(time - atHome) < MAX_SKEW + POLL;
+      const countsAsEqual = (time: number): boolean =>
+        Math.abs(time - atHome) < CLOCK_TOLERANCE + POLL;
       const latest = Math.max(...[...times.values()].filter(countsAsEqual));
       const due = countsAsEqual(own) ? latest : latest + own - atHome;
       return due > own + POLL && until <= due;

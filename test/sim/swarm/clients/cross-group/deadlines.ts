@@ -1,4 +1,5 @@
 import type { Prng } from '../../../../../src/base/prng.ts';
+import { CLOCK_TOLERANCE } from '../../../../../src/slots/commit/time.ts';
 import { earliestEnd, latestEnd } from '../../checks/lifetimes.ts';
 import type { Connection } from '../../connection.ts';
 import { pick, shuffled } from '../../random.ts';
@@ -6,7 +7,7 @@ import { keepsAllKeys, levelOf } from '../../settings.ts';
 import { inTransaction } from '../commands.ts';
 import { described, hasSucceeded, lastOf, Spread, spreadFeature } from './spread.ts';
 
-/** Milliseconds. Between groups whose clocks differ by less, a value keeps its deadline and not its TTL. */
+/** Milliseconds. At level 3 or over a slow link, a value keeps its deadline between clocks this far apart. */
 const SAME_TIME = 1000;
 const SET_SECOND = "return redis.call('SET', KEYS[2], 1, 'PX', ARGV[1])";
 const SET_BOTH = `
@@ -33,10 +34,12 @@ class Deadlines extends Spread {
       [SAME_TIME, [['EVAL', SET_SECOND, '2', other, key, `${ttl}`]]],
     ] as const);
     const maps = this.#maps;
+    const hadOneTime = this.#haveOneTime(maps);
     const result = await lastOf(connection, commands);
     if (!hasSucceeded(result) || result.value === 0) return;
     const what = `${key}, with ${ttl} ms from ${described(result)}`;
-    const areTwins = result.words[0] !== 'RENAME' && result.words[1] !== SET_SECOND;
+    const setsBoth = result.words[0] !== 'RENAME' && result.words[1] !== SET_SECOND;
+    const areTwins = setsBoth && hadOneTime && this.#haveOneTime(maps);
     while (!run.isEnding) {
       const read = await connection.call('MGET', key, other);
       if (!hasSucceeded(read) || !this.isCurrent) return;
@@ -68,7 +71,8 @@ class Deadlines extends Spread {
     const { scenario, conditions, fleet } = this.run;
     const times = fleet.groups.flatMap(({ leader }) => leader?.replica?.clock.read() ?? []);
     const areClocksRight =
-      !conditions.held(['wrong-clock'], 0) && Math.max(...times) - Math.min(...times) < SAME_TIME;
+      !conditions.held(['wrong-clock'], 0) &&
+      Math.max(...times) - Math.min(...times) < CLOCK_TOLERANCE;
     return levelOf(scenario) > 3 && maps === this.#maps && areClocksRight;
   }
 }
