@@ -1,6 +1,5 @@
 import type { UnixMs } from '../../base/ids.ts';
 import type { SequenceMap } from '../../base/sequence-map.ts';
-import { FRAME_ALIVE } from '../../replica/links/frame.ts';
 import type { OutcomeListener } from '../../replica/outcomes/outcomes.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { PendingReply } from '../session/session.ts';
@@ -52,8 +51,6 @@ export class Fates implements OutcomeListener {
   ended(sequence: number, reply: Reply | undefined): void {
     const command = this.#unanswered.get(sequence);
     if (command === undefined) return;
-    // The link of a waiting client is idle, and only traffic shows whether it still carries replies.
-    if (command.fate === 'parked') command.queue.connection?.link.sendFrame(FRAME_ALIVE, []);
     command.fate = reply === undefined ? 'unknown' : 'ended';
     command.reply = reply ?? null;
   }

@@ -110,8 +110,8 @@ export class LeaderLink {
     const link = this.#link;
     if (link === null) return;
     if (this.#current !== null) this.#observation.probe(this.#current);
-    // The link of waiting clients is idle, and only traffic shows whether it is lost as well.
-    if (!isIdle && this.#leader === NO_NODE) link.sendFrame(FRAME_ALIVE, []);
+    // A link that only awaits replies sends nothing, and only traffic shows whether it is lost.
+    if (!isIdle) link.sendFrame(FRAME_ALIVE, []);
     link.flush();
     // Whatever swallowed one link of a node has most likely swallowed the others too.
     const isLost = replica.liveness.isSuspect(link) && isIdle;

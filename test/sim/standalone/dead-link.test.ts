@@ -21,3 +21,20 @@ t.test(
     t.ok(simulation.now - start < 3000, `it took ${simulation.now - start} ms`);
   },
 );
+
+t.test('a follower replaces a link that dies while it waits for a reply', async (t) => {
+  const simulation = new Simulation({ seed: SEED });
+  const cluster = site(simulation, [3], 0);
+  const leader = cluster.nodes.find((node) => node.leads);
+  const follower = cluster.nodes.find((node) => !node.leads);
+  const client = new PlainClient(simulation, follower);
+  t.equal(client.call('SET', 'a', 1), 'OK');
+  // The leader confirms that it has the command, and the link dies before the reply.
+  t.equal(cluster.call(leader, 'CLIENT', 'PAUSE', 300, 'WRITE'), 'OK');
+  const start = simulation.now;
+  client.send('INCR', 'a');
+  cluster.pass(100);
+  simulation.network.swallowConnections(follower.machine.name, leader.machine.name);
+  t.equal(client.next(), 2);
+  t.ok(simulation.now - start < 3000, `it took ${simulation.now - start} ms`);
+});
