@@ -24,7 +24,7 @@ export function spanOf({ keyspace, now }: RunContext, part: PartRequest): Span |
   const deadline = firstDeadline(keyspace, part);
   // Keys and fields that have expired and are not deleted yet hide the next deadline.
   const until = deadline > Number.MAX_SAFE_INTEGER / 2 ? undefined : Math.max(deadline, now + 1);
-  return { time: now, until };
+  return { time: now, until, timeOffset: keyspace.timeOffset || undefined };
 }
 
 function firstDeadline(keyspace: Keyspace, { head, keys }: PartRequest): number {

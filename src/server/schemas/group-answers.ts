@@ -83,7 +83,7 @@ export const PART_DETAIL: Schema = object(
   {
     reason: STRING,
     hasRun: FLAG,
-    span: object({ time: NUMBER }, { until: NUMBER }),
+    span: object({ time: NUMBER }, { until: NUMBER, timeOffset: NUMBER }),
     times: record(NUMBER),
     missing: object(
       { keys: KEY_NAMES, patterns: KEY_NAMES, scripts: list(STRING) },

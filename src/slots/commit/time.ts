@@ -12,6 +12,8 @@ export interface Span {
   readonly time: number;
   /** The first deadline among the keys and their fields. It is absent if none has any. */
   readonly until?: number | undefined;
+  /** How much of `time` is due to `advanceTime()`. It is absent if that has never been called. */
+  readonly timeOffset?: number | undefined;
 }
 
 /** What a part is told about the other parts' spans. Its times are by the clock of the receiving group. */

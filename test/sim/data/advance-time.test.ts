@@ -19,6 +19,20 @@ function client(run, node) {
   };
 }
 
+/** A successor has the time from a report, which was this long under way. */
+async function setClockBack(run, group, lag: number) {
+  const delay = (milliseconds: number) => {
+    for (const a of group.nodes)
+      for (const b of group.nodes.filter((one) => one !== a))
+        run.simulation.network.setExtraDelay(a.name, b.name, milliseconds);
+  };
+  delay(lag);
+  await run.sleep(6000);
+  await run.ask(group.leader, 'RAFT.TRANSFER_LEADER');
+  delay(0);
+  await run.sleep(300);
+}
+
 t.test('keys, fields, TIME, stream ids and idle times agree after an advance', (t) =>
   story(
     t,
@@ -134,24 +148,31 @@ t.test('a move keeps a TTL when elections have set the clock of its group back',
     { groups: [3, 1] },
     async (run, nodes) => {
       const [{ group }, other] = [nodes[0], nodes[3]];
-      const delay = (milliseconds: number) => {
-        for (const a of group.nodes)
-          for (const b of group.nodes.filter((one) => one !== a))
-            run.simulation.network.setExtraDelay(a.name, b.name, milliseconds);
-      };
       await advance(run, HOUR);
-      // A successor has the time from a report, which was this long under way.
-      delay(70);
-      await run.sleep(6000);
-      await run.ask(group.leader, 'RAFT.TRANSFER_LEADER');
-      delay(0);
-      await run.sleep(300);
+      await setClockBack(run, group, 70);
       const { leader } = group;
       t.ok(other.replica.clock.read() - leader.replica.clock.read() > 50);
       const { start } = await run.ask(leader, 'SET', 'b', '1', 'PX', '1000');
       t.equal((await run.ask(leader, 'RAFT.SLOTS', 'MOVE', other.group.id, '3300')).value, 'OK');
       const { value, end } = await run.ask(other, 'PTTL', 'b');
       t.ok(Math.abs(end - start + value - 1000) < 10, `${value} ms are left after ${end - start}`);
+    },
+    SETTINGS,
+  ),
+);
+
+t.test('a rename keeps a TTL when elections have set the clock of its group back', (t) =>
+  story(
+    t,
+    { groups: [3, 1] },
+    async (run, nodes) => {
+      const call = client(run, nodes[3]);
+      await advance(run, HOUR);
+      await setClockBack(run, nodes[0].group, 300);
+      await call('SET b 1 PX 5000');
+      t.equal(await call('RENAME b a'), 'OK');
+      const left = await call('PTTL a');
+      t.ok(Math.abs(left - 5000) < 50, `${left} ms are left`);
     },
     SETTINGS,
   ),

@@ -63,13 +63,12 @@ export class Caller {
   readonly #forgotten: Map<string, string[]> = new Map();
   /** Of values that this node has carried between groups. */
   lentBytes = 0;
-  readonly contacts: Contacts;
+  readonly contacts: Contacts = new Contacts();
 
   constructor(host: GroupsHost, store: SlotStore, sessions: GroupSessions) {
     this.#host = host;
     this.#store = store;
     this.#sessions = sessions;
-    this.contacts = new Contacts(host.settings.enableAdvanceTime);
     this.#commands = new Map(
       [PART_READ, PART_WRITE, OUTCOME].map((name) => [name, host.table.internal(name)]),
     );
@@ -190,7 +189,7 @@ export class Caller {
     const isPing = kind === 'read' && part.steps.length === 0;
     if (kind !== 'read' || isPing) this.contacts.answered(group, answer, now);
     if (answer.status === 'ok') this.contacts.took(group, now - askedAt, !isPing);
-    if (answer.status === 'ok') this.contacts.toldTime(group, answer.span?.time, askedAt, now);
+    if (answer.status === 'ok') this.contacts.toldTime(group, answer.span, askedAt, now);
   }
 
   #forget(group: string): void {

@@ -1,4 +1,4 @@
-import { CLOCK_TOLERANCE } from '../../../slots/commit/time.ts';
+import { CLOCK_TOLERANCE, type Span } from '../../../slots/commit/time.ts';
 import { type ClockBounds, narrowed } from '../calls/clock-bounds.ts';
 import type { GroupAnswer } from './work.ts';
 
@@ -13,12 +13,6 @@ export class Contacts {
   readonly #committedAt: Map<string, number> = new Map();
   readonly #clocks: Map<string, ClockBounds> = new Map();
   readonly #roundTrips: Map<string, number> = new Map();
-  readonly #hasOneClock: boolean;
-
-  /** With `hasOneClock`, groups differ only until all have applied an advance of the time. */
-  constructor(hasOneClock: boolean) {
-    this.#hasOneClock = hasOneClock;
-  }
 
   /** The group has answered a part that waits for its log: a `prepare`, a `decide` or a ping. */
   answered(group: string, { status, reason }: GroupAnswer, now: number): void {
@@ -42,12 +36,14 @@ export class Contacts {
     return this.#roundTrips.get(group) ?? 0;
   }
 
-  /** The group has read `time` between `askedAt` and `now`. One below feature level 4 tells no time. */
-  toldTime(group: string, time: number | undefined, askedAt: number, now: number): void {
-    if (time === undefined) {
+  /** The group has read its clock between `askedAt` and `now`. One below feature level 4 tells no time. */
+  toldTime(group: string, span: Span | undefined, askedAt: number, now: number): void {
+    if (span === undefined) {
       this.#clocks.delete(group);
       return;
     }
+    // An advance that only some groups have applied so far is no difference of their clocks.
+    const time = span.time - (span.timeOffset ?? 0);
     // Clocks are read in whole milliseconds.
     const measured = { low: time - now, high: time + 1 - askedAt, at: now };
     this.#clocks.set(group, narrowed(this.#clocks.get(group), measured));
@@ -60,7 +56,6 @@ export class Contacts {
   offset(group: string, base: string): number | undefined {
     const [one, other] = [this.#clocks.get(group), this.#clocks.get(base)];
     if (one === undefined || other === undefined) return undefined;
-    if (this.#hasOneClock) return 0;
     const [least, most] = [one.low - other.high, one.high - other.low];
     return least < CLOCK_TOLERANCE && most > -CLOCK_TOLERANCE ? 0 : Math.round((least + most) / 2);
   }
