@@ -27,6 +27,8 @@ export interface Piece {
   readonly clock: number;
   /** The rules by which the source has chosen the keys. */
   readonly placement?: Placement | undefined;
+  /** With the last piece of the source's last slots: the ids that its feed has had, and their ends. */
+  readonly ancestry?: readonly (readonly [id: string, end: number])[] | undefined;
 }
 
 /**

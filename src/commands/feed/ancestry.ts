@@ -17,10 +17,12 @@ export interface FeedPosition {
 }
 
 /** An earlier replication id, and the offset at which it ended. */
-type Ancestor = readonly [id: string, end: number];
+export type Ancestor = readonly [id: string, end: number];
 
 /** In the system keyspace: the ancestors as JSON, the latest first. */
 const ANCESTORS_KEY = 'feed:ancestors';
+/** The same for the groups that have given their last slots to this one. */
+const INHERITED_KEY = 'feed:inherited';
 const MAX_ANCESTORS = 1024;
 /** The ids that are renewed at every election begin with this. */
 const RENEWED = 'ba15a';
@@ -85,20 +87,42 @@ export function relationOf(keyspace: Keyspace, { id, offset }: FeedPosition): Re
   if (id === feed?.id && offset > feed.offset) return 'ahead';
   if (!provesHistory(id)) return undefined;
   if (id === feed?.id) return 'behind';
-  return offset <= (endAmong(ancestors(keyspace), id) ?? -1) ? 'behind' : 'forked';
+  return offset <= (endAmong(allAncestors(keyspace), id) ?? -1) ? 'behind' : 'forked';
+}
+
+/** What a group hands over with its last slots, since it may be gone when a copy returns. */
+export function ancestryOf(keyspace: Keyspace): readonly Ancestor[] {
+  const { feed } = keyspace;
+  const running: Ancestor[] = feed === null ? [] : [[feed.id, feed.offset]];
+  return [...running, ...allAncestors(keyspace)]
+    .filter(([id]) => provesHistory(id))
+    .slice(0, MAX_ANCESTORS);
+}
+
+/** Keeps the {@link ancestryOf} another group. */
+export function inherit(keyspace: Keyspace, ancestry: readonly Ancestor[]): void {
+  const ids = new Set(ancestry.map(([id]) => id));
+  const others = ancestors(keyspace, INHERITED_KEY).filter(([id]) => !ids.has(id));
+  store(keyspace, INHERITED_KEY, [...ancestry, ...others]);
 }
 
 function endAmong(list: readonly Ancestor[], id: string): number | null {
   return list.find(([other]) => other === id)?.[1] ?? null;
 }
 
-function ancestors({ programs }: Keyspace): readonly Ancestor[] {
-  const text = programs.peek(ANCESTORS_KEY);
+function ancestors({ programs }: Keyspace, key: string = ANCESTORS_KEY): readonly Ancestor[] {
+  const text = programs.peek(key);
   return text === undefined ? [] : (JSON.parse(textOf(text as StringValue)) as Ancestor[]);
 }
 
+function allAncestors(keyspace: Keyspace): readonly Ancestor[] {
+  return [...ancestors(keyspace), ...ancestors(keyspace, INHERITED_KEY)];
+}
+
 function remember(keyspace: Keyspace, { id, offset }: FeedState): void {
-  if (keyspace.level < FIFTH_LEVEL) return;
-  const all = [[id, offset], ...ancestors(keyspace)].slice(0, MAX_ANCESTORS);
-  keyspace.programs.set(ANCESTORS_KEY, JSON.stringify(all), 0);
+  store(keyspace, ANCESTORS_KEY, [[id, offset], ...ancestors(keyspace)]);
+}
+
+function store({ level, programs }: Keyspace, key: string, list: readonly Ancestor[]): void {
+  if (level >= FIFTH_LEVEL) programs.set(key, JSON.stringify(list.slice(0, MAX_ANCESTORS)), 0);
 }

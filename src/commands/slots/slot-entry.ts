@@ -43,6 +43,7 @@ import { whyMapIsNeeded } from '../../slots/unsharding.ts';
 import { type DataCommand, dataCommand } from '../command.ts';
 import { SLOT_LOCKED } from '../cross-group/scope.ts';
 import { stampAnew } from '../definitions/merge.ts';
+import { inherit } from '../feed/ancestry.ts';
 import { voidPosition } from '../follow/state.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { entryExclusion } from '../load/exclusions.ts';
@@ -322,6 +323,7 @@ function storePiece(keyspace: Keyspace, before: SlotState, piece: Piece, keys: B
     }
     // What has expired at the source must not come back.
     if (piece.isLast) keyspace.advance(asUnixMs(piece.clock), keyspace.index);
+    if (piece.ancestry?.length) inherit(keyspace, piece.ancestry);
   }
   store(keyspace, state, { kind: 'piece', piece });
   return verdict;

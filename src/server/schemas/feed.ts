@@ -90,7 +90,7 @@ export const FEED_EXPORT: Schema = object(
     slots: RANGES,
     ...fields(list(STRING), 'libraries indexes'),
   },
-  { relation: { enum: ['behind', 'ahead', 'forked'] } },
+  { relations: list({ enum: ['behind', 'ahead', 'forked', null] }) },
 );
 
 export const FOLLOW_CHECK: Schema = object({

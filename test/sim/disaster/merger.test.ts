@@ -141,3 +141,19 @@ t.test('a damaged feed or cursor causes nothing worse than a gap', async (t) => 
     [],
   );
 });
+
+t.test('a place keeps the oldest id that fits its offset and its moved parts', async (t) => {
+  const [first, second] = ['ba15a1', 'ba15a2'];
+  const write = encodeCommand(['SET', 'k', 'v']);
+  const placeAfterElection = (moved, merges) => {
+    const places = [{ group: 'a', id: first, offset: 0, defines: false, moved }];
+    const feed = new Merger({ ...START, places }).feeds.get('a');
+    feed.heardId(second, write.length);
+    for (let i = 0; i < 2; i++) feed.push(write, true, 0);
+    for (let i = 0; i < merges; i++) feed.pass(feed.blocks.first);
+    return feed.place.id;
+  };
+  t.equal(placeAfterElection([], 1), first);
+  t.equal(placeAfterElection([], 2), second);
+  t.equal(placeAfterElection([2 * write.length], 1), second);
+});

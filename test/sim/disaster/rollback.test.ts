@@ -102,6 +102,36 @@ t.test('a rollback is found although the source has a group without slots by the
   t.same(contentOfAll(sites.standby), before);
 });
 
+for (const [sizes, slots] of [
+  [[1], '0-16383'],
+  [[1, 1], '8192-16383'],
+]) {
+  for (const isRolledBack of [true, false]) {
+    const what = isRolledBack ? 'halts for a rollback' : 'follows';
+    t.test(`a standby ${what} after a group has given slots ${slots} away`, async (t) => {
+      const sites = following(sizes, [1], ['--repl-backlog-ttl', '2', '--repl-timeout', '3']);
+      const last = sizes.length - 1;
+      const rollBack = snapshotOf(sites.source.groups[last]);
+      sites.write(...keys('new', 10));
+      const [before] = sites.compared();
+      sites.standby.nodes[0].crash('kill');
+      if (isRolledBack) rollBack();
+      // The feed ends meanwhile, so the standby needs a new copy. The slots pass through a further group.
+      sites.source.pass(30_000);
+      sites.addGroup(1);
+      sites.addGroup(1);
+      for (const from of [last, last + 1]) {
+        t.equal(sites.source.move(from, from + 1, slots), 'OK');
+        sites.source.settle();
+      }
+      sites.standby.nodes[0].restart();
+      sites.source.pass(12_000);
+      t.equal(sites.info().source_state, isRolledBack ? 'halted' : 'following');
+      t.same(contentOfAll(sites.standby), before);
+    });
+  }
+}
+
 t.test('a repeated REPLICAOF at a group without slots keeps the position', async (t) => {
   const sites = new Sites(SEED, [1], [1, 1]);
   sites.standby.move(1, 0, '8192-16383');

@@ -1,6 +1,7 @@
 import { type FeatureLevel, SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { isTransient } from '../../../client/errors.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
+import { ancestryOf } from '../../../commands/feed/ancestry.ts';
 import { MALFORMED, releaseBlockers } from '../../../commands/slots/slot-entry.ts';
 import { TooLarge } from '../../../keyspace/rdb/writer.ts';
 import { MovedKeys } from '../../../keyspace/transfer/moved-keys.ts';
@@ -10,7 +11,7 @@ import { handedTo, type Piece, returnedTo } from '../../../slots/hand-over.ts';
 import type { Placement } from '../../../slots/placement.ts';
 import { needsFourthLevel } from '../../../slots/placement.ts';
 import { formatRanges, rangeAt } from '../../../slots/ranges.ts';
-import type { Attempt, EpochRange } from '../../../slots/state.ts';
+import { type Attempt, type EpochRange, served } from '../../../slots/state.ts';
 import type { BackgroundTask, Slice } from '../../../world/background/budget.ts';
 import type { Calls } from '../calls/calls.ts';
 import type { LockQueue } from '../cross-group/lock-queue.ts';
@@ -214,7 +215,8 @@ export class Transfer {
     }
     const isLast = this.#phase === 'sent';
     const clock = offset.reached(this.#releasedAt ?? replica.clock.read());
-    const piece: Piece = { source, attempt, number: this.#sent++, slots, isLast, clock };
+    const ancestry = isLast && hasNoSlots(replica) ? ancestryOf(replica.keyspace) : undefined;
+    const piece: Piece = { source, attempt, number: this.#sent++, slots, isLast, clock, ancestry };
     const needs = { bytes: piece.number === 0 ? bytes : 0, databases: replica.keyspace.count };
     const message = { piece, needs: this.#releasedAt === null ? needs : null, shift: keys.shift };
     const { size, level } = keys;
@@ -339,6 +341,10 @@ export class Transfer {
     this.#keys.close();
     ended(end);
   }
+}
+
+function hasNoSlots({ keyspace: { slots } }: Replica): boolean {
+  return slots !== null && served(slots.state).length === 0;
 }
 
 /** The target's time. A node of 0.2 tells it by saying how far it is ahead of a piece of time 0. */

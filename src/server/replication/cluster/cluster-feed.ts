@@ -126,9 +126,9 @@ export class ClusterFeed {
     const merger = this.#merger;
     const now = this.#setup.host.now();
     const behind = new Set(merger.feeds.values());
-    for (const [i, { id, bytes, end, shift }] of readings.entries()) {
+    for (const [i, { id, limit, bytes, end, shift }] of readings.entries()) {
       const feed = feeds[i] as GroupFeed;
-      feed.id = id;
+      feed.heardId(id, limit);
       feed.push(bytes, feed.received + bytes.length === end, shift);
       if (feed.received === end) behind.delete(feed);
     }

@@ -15,7 +15,6 @@ import { type Cursor, cursorText, parseCursor } from './cursor.ts';
 import { FirstCopy } from './first-copy.ts';
 import { isGap, Leaders, reasonOf } from './leaders.ts';
 import type { Cut } from './merger.ts';
-import { relationToCluster } from './relations.ts';
 import { retentionLimit } from './retention.ts';
 
 /** No more is read from the groups while the socket holds this much. */
@@ -201,8 +200,7 @@ export class ClusterLink extends ReplicaConnection<Cursor> {
         coverageFor(replica, 'cluster').seized === wishes.coverage?.seized &&
         restoredGroup(wishes.coverage?.clusters, [[group, cluster]]) === undefined,
       history: wishes.history,
-      ready: (head, cursor, answers) =>
-        this.#copied(head, cursor, relationToCluster(replica, wishes.history, answers)),
+      ready: (head, cursor, relation) => this.#copied(head, cursor, relation),
       failed: (error) => {
         if (this.phase === 'saving') this.refuse(notNow(reasonOf(error)));
         else this.drop(reasonOf(error));

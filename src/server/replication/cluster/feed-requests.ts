@@ -1,5 +1,5 @@
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
-import { isInFeed, limitOfId, type Relation, relationOf } from '../../../commands/feed/ancestry.ts';
+import { isInFeed, limitOfId } from '../../../commands/feed/ancestry.ts';
 import { sourceTime } from '../../../commands/follow/state.ts';
 import type { LocalReplication } from '../../../commands/load/local-replication.ts';
 import type { RunningFeed } from '../../../replica/feed/feed.ts';
@@ -14,6 +14,7 @@ import type { Session } from '../../session/session.ts';
 import type { FeedEntries, FeedHost } from '../feed/feed-entries.ts';
 import type { ExportFacts, ExportForm } from '../files/export-run.ts';
 import { LeaderBarrier } from './leader-barrier.ts';
+import { type Relations, relationsTo } from './relations.ts';
 import type { Retention } from './retention.ts';
 import type { StoredOffset, StoredOffsets } from './stored-offsets.ts';
 
@@ -73,8 +74,8 @@ export interface GroupExport extends Pick<FeedFacts, 'id' | 'markedAt' | 'time'>
   readonly slots: readonly SlotRange[];
   readonly libraries: readonly string[];
   readonly indexes: readonly string[];
-  /** Of the position in the request. */
-  readonly relation?: Relation | undefined;
+  /** Of the position in the request. Release 0.4 tells none. */
+  readonly relations?: Relations;
 }
 
 export interface Exports extends Pick<LocalReplication, 'nextOfExport' | 'keepExport'> {
@@ -231,13 +232,9 @@ export class FeedRequests {
     );
   }
 
-  /** The words are the form, and perhaps the position of the consumer's present data. */
-  #export(
-    replica: Replica,
-    session: Session,
-    [form, had = '', extent]: readonly string[],
-    done: Done,
-  ): void {
+  /** The words are the form, and an id and an offset for each part of the consumer's present position. */
+  #export(replica: Replica, session: Session, [form, ...words]: string[], done: Done): void {
+    const had = words.flatMap((id, i) => (i % 2 === 0 ? { id, offset: Number(words[i + 1]) } : []));
     this.#exports.begin(session.id, form === 'whole' ? 'whole' : 'redis', (facts) => {
       if (isError(facts)) done(facts);
       else if (facts.feed === undefined) done(REPLACED);
@@ -256,7 +253,7 @@ export class FeedRequests {
           slots,
           libraries,
           indexes,
-          relation: relationOf(replica.keyspace, { id: had, offset: Number(extent) }),
+          relations: relationsTo(replica.keyspace, had),
         };
         done(JSON.stringify(part));
       }

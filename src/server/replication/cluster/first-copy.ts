@@ -13,7 +13,7 @@ import type { ExportedKeys } from '../files/sync-sender.ts';
 import type { Cursor } from './cursor.ts';
 import type { GroupExport } from './feed-requests.ts';
 import { bytesIn, Leaders, type Reading, type Request } from './leaders.ts';
-import { positionIn } from './relations.ts';
+import { partsOf, relationToCluster } from './relations.ts';
 
 // All in ms.
 /** The longest that writes across groups wait. The pause ends by itself, in case this node dies. */
@@ -44,14 +44,8 @@ interface CopySetup {
   readonly isAsOffered: (group: string, cluster: string) => boolean;
   /** What the consumer's present data stands for. */
   readonly history: Position | undefined;
-  /**
-   * The snapshots fit, and the feed continues them from the cursor. `relations`: of that history, by group.
-   */
-  readonly ready: (
-    head: RdbHead,
-    cursor: Cursor,
-    relations: ReadonlyMap<string, Relation | undefined>,
-  ) => void;
+  /** The snapshots fit, and the feed continues them from the cursor. `relation` is that of the history. */
+  readonly ready: (head: RdbHead, cursor: Cursor, relation: Relation | undefined) => void;
   /** It may follow `ready`. */
   readonly failed: (error: ErrorReply) => void;
 }
@@ -176,11 +170,10 @@ export class FirstCopy implements ExportedKeys {
     // Twice, because a lock that was appended before the pause shows only once it is applied.
     if (this.#stillPolls >= 2) {
       this.#phase = 'starting';
-      for (const group of groups) {
-        const own = positionIn(group, history);
-        const request: Request = own ? ['EXPORT', form, own.id, own.offset] : ['EXPORT', form];
+      const parts = partsOf(history).flatMap(({ id, offset }) => [id, offset]);
+      const request: Request = ['EXPORT', form, ...parts];
+      for (const group of groups)
         this.#exports.ask(group, request, (reply) => this.#exported(group, reply), true);
-      }
     } else if (waited >= PAUSE) this.#fail(RESTLESS);
   }
 
@@ -232,7 +225,7 @@ export class FirstCopy implements ExportedKeys {
         defines: id === first.id,
         moved: [],
       }));
-    const relations = new Map([...this.#parts].map(([group, part]) => [group, part.relation]));
-    ready({ ...first, time, version }, { consumer, time, places }, relations);
+    const relation = relationToCluster(parts.map(({ relations = [] }) => relations));
+    ready({ ...first, time, version }, { consumer, time, places }, relation);
   }
 }

@@ -1,5 +1,6 @@
 import { Malformed, readPeerJson } from '../../../base/peer-json/read.ts';
 import { Queue } from '../../../base/queue.ts';
+import { type Ancestor, provesHistory } from '../../../commands/feed/ancestry.ts';
 import { type Mark, markTextIn, type Scope } from '../../../commands/feed/marks.ts';
 import { noteIn } from '../../../commands/search/replication/notes.ts';
 import { Args } from '../../../resp/args.ts';
@@ -35,6 +36,8 @@ export class GroupFeed {
   readonly group: string;
   /** The latest id that the group's leader has told. */
   id: string;
+  /** The earlier ids that a place may still have, the oldest first. */
+  readonly #formerIds: Queue<Ancestor> = new Queue();
   readonly blocks: Queue<Block> = new Queue();
   /** The ends of the blocks that were moved up. */
   readonly moved: Set<number>;
@@ -68,9 +71,21 @@ export class GroupFeed {
     this.#definesAtEnd = defines;
   }
 
+  /** It has the oldest id that fits, since a group hands on no id that follows its last slots. */
   get place(): Place {
-    const { group, id, merged: offset } = this;
-    return { group, id, offset, defines: this.#defines, moved: [...this.moved] };
+    const { group, merged: offset } = this;
+    const moved = [...this.moved];
+    const extent = moved.reduce((a, b) => Math.max(a, b), offset);
+    const [id = this.id] = this.#formerIds.toArray().find(([, end]) => extent <= end) ?? [];
+    return { group, id, offset, defines: this.#defines, moved };
+  }
+
+  /** The leader has told its id, and the offset at which the one in the request has ended. */
+  heardId(id: string, end: number | undefined): void {
+    if (id !== this.id && end !== undefined && provesHistory(this.id))
+      this.#formerIds.push([this.id, end]);
+    this.id = id;
+    while ((this.#formerIds.first?.[1] ?? this.merged) < this.merged) this.#formerIds.shift();
   }
 
   find(kind: Tie['kind'], id: string): Block | undefined {

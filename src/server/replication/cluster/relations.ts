@@ -6,8 +6,11 @@ import {
   relationOf,
 } from '../../../commands/feed/ancestry.ts';
 import type { Position } from '../../../commands/feed/position.ts';
+import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { feedIds, type Place, parseCursor } from './cursor.ts';
+
+const BEST_FIRST: readonly Relation[] = ['behind', 'ahead', 'forked'];
 
 /**
  * How far a consumer has read the feed of a group. With parts that were moved up, that is beyond its
@@ -17,56 +20,36 @@ export function extentOf({ id, offset, moved }: Place): FeedPosition {
   return { id, offset: moved.reduce((a, b) => Math.max(a, b), offset) };
 }
 
-/**
- * The part of a position that concerns this group; undefined: none does. Without a cursor, it may be any
- * group's.
- */
-export function positionIn(
-  group: string,
-  position: Position | undefined,
-): FeedPosition | undefined {
-  if (position?.cursor === undefined) return position;
-  const place = parseCursor(position.cursor)?.places.find((one) => one.group === group);
-  return place && extentOf(place);
+/** The parts of a position: one in each group's feed, or only one if it has no cursor. */
+export function partsOf(position: Position | undefined): FeedPosition[] {
+  if (position?.cursor === undefined) return position === undefined ? [] : [position];
+  return parseCursor(position.cursor)?.places.map(extentOf) ?? [];
+}
+
+/** What one group says of each part of a position; null: the part's id proves nothing. */
+export type Relations = readonly (Relation | null)[];
+
+export function relationsTo(keyspace: Keyspace, parts: readonly FeedPosition[]): Relations {
+  return parts.map((part) => relationOf(keyspace, part) ?? null);
 }
 
 /** For a consumer that gets the keys of this node's group alone. */
 export function relationToGroup(
-  replica: Replica,
+  { keyspace }: Replica,
   position: Position | undefined,
 ): Relation | undefined {
-  const { keyspace, clusterId } = replica;
-  if (position?.cursor === undefined) return position && relationOf(keyspace, position);
-  const self = (keyspace.slots ?? keyspace.formerSlots)?.state.self ?? clusterId;
-  const own = positionIn(self, position);
-  return relationToCluster(replica, position, new Map([[self, own && relationOf(keyspace, own)]]));
+  return relationToCluster([relationsTo(keyspace, partsOf(position))]);
 }
 
 /**
- * `answers`: what each group that serves slots has said of its part of the position. A group that has left in
- * order has lost nothing; the handshake tells of those that were seized.
+ * `answers`: those of all groups that serve slots. A part is known only to its own group, or to the one that
+ * has taken that group's last slots, so the best answer counts for it.
  */
-export function relationToCluster(
-  { keyspace }: Replica,
-  position: Position | undefined,
-  answers: ReadonlyMap<string, Relation | undefined>,
-): Relation | undefined {
-  if (position === undefined) return undefined;
-  const known = (keyspace.slots ?? keyspace.formerSlots)?.state.groups ?? [];
-  const left = known.map(({ id }) => id).filter((id) => !answers.has(id));
-  if (position.cursor === undefined) {
-    // The position is from before the source was sharded, and does not name its group.
-    const all = [...answers.values()];
-    if (all.includes('behind')) return 'behind';
-    return left.length > 0 ? undefined : worst(all);
-  }
-  const places = parseCursor(position.cursor)?.places ?? [];
-  return worst(
-    places.map((place) => {
-      if (answers.has(place.group)) return answers.get(place.group);
-      return left.includes(place.group) ? 'behind' : relationOf(keyspace, extentOf(place));
-    }),
-  );
+export function relationToCluster(answers: readonly Relations[]): Relation | undefined {
+  const length = Math.max(0, ...answers.map((one) => one.length));
+  const best = (part: number): Relation | undefined =>
+    BEST_FIRST.find((relation) => answers.some((one) => one[part] === relation));
+  return worst(Array.from({ length }, (_, part) => best(part)));
 }
 
 /** A position, and the group in whose feed it is unless its cursor names those. */
