@@ -1,4 +1,5 @@
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
+import { LIMITS } from '../../../base/limits.ts';
 import { isInFeed, limitOfId } from '../../../commands/feed/ancestry.ts';
 import { sourceTime } from '../../../commands/follow/state.ts';
 import type { LocalReplication } from '../../../commands/load/local-replication.ts';
@@ -20,6 +21,8 @@ import type { StoredOffset, StoredOffsets } from './stored-offsets.ts';
 
 /** Of one reply. */
 export const READ_BYTES: number = 1024 * 1024;
+/** More than the rest of that reply takes. */
+const FACTS_BYTES = 4096;
 /** The error code that says that a position cannot be continued. */
 export const GAP = 'NOFEED';
 
@@ -162,13 +165,17 @@ export class FeedRequests {
     const until = now + 1000 * this.#host.settings.replTimeout;
     this.#retention.update(feed.state, now);
     if (!this.#retention.renew(consumer, { offset, until })) return TOO_MANY;
+    // A longer reply would be refused for as long as clients hold the node's room for replies.
+    const most = Math.min(size, READ_BYTES, LIMITS.unmeasuredReplyBytes - FACTS_BYTES);
+    const length = Math.min(most, backlog.end - from);
     const chunks: Buffer[] = [];
-    for (let at = from; at < Math.min(backlog.end, from + Math.min(size, READ_BYTES)); ) {
+    for (let at = from; at < from + length; ) {
       const chunk = backlog.read(at);
       chunks.push(chunk);
       at += chunk.length;
     }
-    return [JSON.stringify({ ...this.#facts(replica, feed), limit }), Buffer.concat(chunks)];
+    const bytes = Buffer.concat(chunks, length);
+    return [JSON.stringify({ ...this.#facts(replica, feed), limit }), bytes];
   }
 
   #facts({ keyspace, clock, applied, snapshots }: Replica, { state }: RunningFeed): FeedFacts {
