@@ -48,13 +48,33 @@ for (const [role, port] of [
     const others = source.nodes.filter((node) => node !== linked);
     sites.follow(0, { ...linked.address, port });
     source.pass(2000);
-    for (const { machine } of others) {
-      simulation.network.cut(linked.machine.name, machine.name);
-      simulation.network.cut(machine.name, linked.machine.name);
-    }
+    const names = (nodes) => nodes.map(({ machine }) => machine.name);
+    simulation.network.partition([names([linked, ...sites.standby.nodes]), names(others)]);
     const reply = sites.connect(sites.standby).call('REPLICAOF', 'NO', 'ONE');
     t.match(reply, /^(OK unverified|-ERR .*FORCE)/);
   });
+}
+
+for (const sizes of [[3], [3, 1]]) {
+  for (const fault of ['cut off', 'killed']) {
+    t.test(`a promotion asks the others of ${sizes} nodes if its own is ${fault}`, async (t) => {
+      const sites = new Sites(SEED, sizes, [1]);
+      const { source, simulation } = sites;
+      const linked = source.groups[0].nodes.find((node) => !node.leads);
+      sites.follow(0, { ...linked.address, port: 6400 });
+      source.pass(2000);
+      const others = source.nodes.filter((node) => node !== linked);
+      const names = (nodes) => nodes.map(({ machine }) => machine.name);
+      if (fault === 'killed') linked.crash('kill');
+      else simulation.network.partition([names([linked]), names(others)]);
+      t.same(sites.write(['SET', 'b', 'v']), ['OK']);
+      const operator = sites.connect(sites.standby);
+      let reply = operator.call('REPLICAOF', 'NO', 'ONE');
+      for (let tries = 0; tries < 5 && reply.startsWith('-ERR'); tries++)
+        reply = operator.call('REPLICAOF', 'NO', 'ONE');
+      t.same([reply, operator.call('GET', 'b')], ['OK', 'v']);
+    });
+  }
 }
 
 t.test('a promotion waits for writes that a follower of the source has yet to get', async (t) => {

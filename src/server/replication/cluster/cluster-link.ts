@@ -139,11 +139,13 @@ export class ClusterLink extends ReplicaConnection<Cursor> {
   }
 
   #reached(problem: string | null): void {
-    const { from, syncs, wishes, host } = this.setup;
+    const { from, syncs, wishes, host, replica } = this.setup;
     if (this.phase !== 'opening') {
       if (problem !== null && this.#problem === null)
         host.logger.warning(`${this.name} gets no new cuts until all groups answer: ${problem}`);
       this.#problem = problem;
+      if (problem !== null && this.phase === 'online' && replica.leader === NO_NODE)
+        this.hangUp('is disconnected to try another node, since this one has no leader');
     } else if (problem !== null) this.refuse(notNow(problem));
     else {
       syncs.partialOk++;

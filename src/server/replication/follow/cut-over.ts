@@ -15,11 +15,12 @@ import { LEADER_CHANGED, OwnProposal } from '../../groups/own-proposal.ts';
 import { FORCE_HINT, promoteAll } from './all-groups/roles.ts';
 import type { FollowHost } from './follow-host.ts';
 import type { SourceLink } from './source-link.ts';
-import { leaderNamedIn } from './stand-ins.ts';
+import { addressesOf, leaderNamedIn } from './stand-ins.ts';
 
 /** How long the cluster may take to catch up, and of that how long the source may take to answer. */
 const CATCH_UP_MS = 5000;
 const ANSWER_MS = 2000;
+const GET_END = ['REPLCONF', 'GETEND', '*'];
 
 type Done = (reply: Reply) => void;
 
@@ -70,7 +71,9 @@ export class CutOver {
   readonly #state: FollowState;
   readonly #done: Done;
   readonly #startedAt: number;
-  #connection: Connection | null = null;
+  readonly #connections: Connection[] = [];
+  /** The nodes of the source that may still tell where its stream ends. */
+  #asked = 0;
   #goal: Goal | null = null;
   /** With the feed of a whole cluster: the link that has asked for a cut, and whether that is applied. */
   #cut: { readonly link: SourceLink; isApplied(): boolean } | null = null;
@@ -88,7 +91,12 @@ export class CutOver {
     this.#startedAt = host.now();
     if (state.halt !== null) this.#refuse(`following has halted: ${state.halt}`);
     else if (replica.keyspace.isImporting) this.#refuse('the dataset is only partly loaded');
-    else this.#ask(address, true);
+    else {
+      this.#ask(address, true);
+      // That node may be down or cut off, while the rest of its cluster takes writes.
+      for (const other of addressesOf(state))
+        if (sourceName(other) !== sourceName(address)) this.#askStandIn(other);
+    }
   }
 
   look(link: SourceLink | null): void {
@@ -97,7 +105,7 @@ export class CutOver {
     const waited = this.#host.now() - this.#startedAt;
     // A source that is heard on the link is only slow, and its writes can be waited for.
     const isHeard = link?.state === 'connected' && this.#host.now() - link.heardAt < ANSWER_MS;
-    if (waited >= ANSWER_MS && !isHeard) this.#goal ??= 'unreachable';
+    if (this.#asked === 0 || (waited >= ANSWER_MS && !isHeard)) this.#goal ??= 'unreachable';
     const goal = this.#goal;
     const position = followState(this.#replica.keyspace)?.position;
     const place = position ? `at offset ${position.offset}` : 'before its data had arrived';
@@ -125,25 +133,38 @@ export class CutOver {
     else this.#refuse("the source's present data has not been copied yet");
   }
 
-  #ask(address: Address, mayBeFollower: boolean): void {
+  #connect(address: Address): Connection {
     const { world, settings } = this.#host;
     const { masteruser, masterauth, tlsReplication: tls } = settings;
     const login = masterauth === '' ? [] : [masteruser || 'default', masterauth];
     const connection = new Connection({ world, tls, login, timeout: NO_TIMEOUT }, address);
-    this.#connection?.close();
-    this.#connection = connection;
+    this.#connections.push(connection);
+    this.#asked++;
+    return connection;
+  }
+
+  /** Only the word of its leader counts, so any other answer is as good as none. */
+  #askStandIn(address: Address): void {
+    this.#connect(address).send(GET_END, (reply) => {
+      this.#asked--;
+      if (typeof reply === 'string') this.#answered(reply);
+    });
+  }
+
+  #ask(address: Address, mayBeFollower: boolean): void {
+    const connection = this.#connect(address);
     // The offset in a balsa's INFO is that of one node, which may be cut off from its cluster.
     if (this.#state.coverage !== undefined && this.#state.position?.cursor === undefined)
-      connection.send(['REPLCONF', 'GETEND', '*'], (reply) => {
+      connection.send(GET_END, (reply) => {
         if (tellsEnd(reply)) this.#answered(reply);
       });
     connection.send(['INFO', 'replication'], (reply) => {
+      this.#asked--;
       if (this.isOver || this.#goal !== null) return;
       // A follower may not have applied the last writes yet.
       const leader = mayBeFollower ? leaderNamedIn(reply, this.#state) : null;
       if (leader !== null) this.#ask(leader, false);
-      else if (reply instanceof ConnectionError) this.#goal = 'unreachable';
-      else this.#answered(reply);
+      else if (!(reply instanceof ConnectionError)) this.#answered(reply);
     });
   }
 
@@ -187,7 +208,7 @@ export class CutOver {
 
   #end(): void {
     this.isOver = true;
-    this.#connection?.close();
+    for (const connection of this.#connections) connection.close();
   }
 }
 
