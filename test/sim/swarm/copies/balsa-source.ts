@@ -141,12 +141,13 @@ export class BalsaSource extends Source {
   }
 
   async #wait(random: Prng, connection: Connection, write: Write): Promise<void> {
-    const followers = (): number =>
-      Math.max(
-        ...this.site.fleet.groups.map(({ nodes, voters, members }) =>
-          Math.max(nodes.length, voters.length, members.length),
-        ),
-      ) - 1;
+    // A witness counts too, also one whose host has just stopped.
+    const sizesOf = ({ nodes, members }: Group): number[] => [
+      nodes.length,
+      members.length,
+      ...members.map(({ raft }) => raft.configuration.members.length),
+    ];
+    const followers = (): number => Math.max(...this.site.fleet.groups.flatMap(sizesOf)) - 1;
     const before = followers();
     const wanted = before + 1 + random.below(this.copies.length);
     const { value } = await connection.call('WAIT', `${wanted}`, `${anyScale(random, 100, 2000)}`);

@@ -182,7 +182,8 @@ export class Standby implements Copy {
 
   #noteHarm(): void {
     const { fleet, now } = this.site.run;
-    const groups = fleet.groups.map(({ clusterId }) => clusterId).join();
+    // A restored group shows its id only once it has applied its slot map.
+    const groups = fleet.groups.map(({ id, clusterId }) => id + clusterId).join();
     if (groups !== this.#groups && this.site.isReady && this.#groups !== '') {
       this.#harmedAt = now;
       // A restored or recovered group keeps the id of the lost one.

@@ -117,6 +117,7 @@ export const readdress: Feature = {
       kind === 'all but one' && nodes.some((node) => node.isWitness && node.group !== stays?.group);
     const isStranger = kind === 'all but one' && !isKnownToAll(run, stays);
     const groups = nodes.map(({ group }) => group);
+    const stayingId = stays?.replica.self;
     // The servers of a group that is lost meanwhile may be kept down until this outage ends.
     const haveStarted = (): boolean =>
       nodes.every((node, i) => groups[i]?.isLost || hasStarted(node));
@@ -130,8 +131,9 @@ export const readdress: Feature = {
         if (run.now > calmAt + FOUND_WITHIN)
           return run.fail('recovery', `servers that have moved (${kind}) do not find each other`);
         // The server that has stayed may have been replaced before the others could ask it.
+        const isReplaced = !stays?.isVoter || stays.replica.self !== stayingId;
         const hasNoneStayed =
-          kind === 'all' || (kind === 'all but one' && !stays.isVoter && run.isCalming);
+          kind === 'all' || (kind === 'all but one' && isReplaced && run.isCalming);
         if (hasNoneStayed || strandsWitness || isStranger) await introduce(run, random, nodes);
       } while (!(await run.tasks.until(() => areFound(run) && haveStarted(), 5000, 100)));
     });
