@@ -1,3 +1,4 @@
+import { EMPTY_BYTES } from '../../../../src/keyspace/state.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import type { LogSpace } from '../../../../src/replica/space/log-space.ts';
 import { SNAPSHOTS_FAIL } from '../../../../src/replica/space/verdict.ts';
@@ -222,5 +223,5 @@ export function hasShortage(space: LogSpace): boolean {
 
 export function isNearlyFull({ replica, server }: Node): boolean {
   const limit = server?.settings.maxmemory ?? 0;
-  return limit > 0 && (replica?.keyspace.bytes ?? 0) > NEARLY_FULL * limit;
+  return limit > 0 && (replica?.keyspace.bytes ?? EMPTY_BYTES) > NEARLY_FULL * limit;
 }

@@ -1,4 +1,6 @@
 /** Tells the errors that belong to a random command from those of the cluster. */
+import { DATA_OVERRIDES } from '../../../../src/commands/level-1/data.ts';
+import { Args } from '../../../../src/resp/args.ts';
 import { BalsaSide } from '../../../conformance/balsa-side.ts';
 import { errorsIn } from '../checks/errors.ts';
 import type { Words } from '../connection.ts';
@@ -37,4 +39,10 @@ export function isErrorOfCommand(error: string, commands: readonly Words[], now:
   const isWrong = (words: Words): boolean =>
     errorsIn(new BalsaSide(2, now).call(words)).includes(error);
   return commands.toReversed().some(isWrong);
+}
+
+/** Whether feature level 1 refuses the command, or the one in its script, in these words of release 0.1. */
+export function isErrorOfFirstLevel(error: string, words: Words): boolean {
+  const inner = words[0] === 'EVAL' ? words.slice(3 + Number(words[2])) : words;
+  return DATA_OVERRIDES[inner[0]?.toLowerCase()]?.rejects?.(Args.of(inner))?.text === error;
 }

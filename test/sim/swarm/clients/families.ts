@@ -9,8 +9,8 @@ import { Connection, type Words } from '../connection.ts';
 import type { Feature } from '../feature.ts';
 import { spreadPrefix } from '../keys.ts';
 import { between, pick } from '../random.ts';
-import { hasStandalonePort } from '../settings.ts';
-import { isErrorOfCommand } from './command-errors.ts';
+import { hasStandalonePort, isAboveFirstLevel } from '../settings.ts';
+import { isErrorOfCommand, isErrorOfFirstLevel } from './command-errors.ts';
 import {
   ANY_TAG,
   inTransaction,
@@ -32,6 +32,8 @@ const expects: Expected = {
   test(error, { commands, words, run, isStandalone }) {
     // These scripts use keys of any slot, which only the standalone port can fetch.
     if (!isStandalone && SCRIPTS.includes(words[1]) && OF_OTHER_SLOTS.test(error)) return true;
+    const isOfRelease = (one: Words): boolean => isErrorOfFirstLevel(error, one);
+    if (!isAboveFirstLevel(run.scenario) && commands.some(isOfRelease)) return true;
     return isErrorOfCommand(error, commands, run.clientMachine.world.clock.wall());
   },
 };
