@@ -35,6 +35,13 @@ export function merge(state: SlotState, news: News): SlotState {
   return learn({ ...state, groups }, news.ranges);
 }
 
+/** Whether others know of slots that this group has taken, and it does not. It has then been rolled back. */
+export function showsMissedMove(state: SlotState, news: News): boolean {
+  return segments(state.ranges, heldBy(news, state.self)).some(
+    ({ a, b }) => a !== undefined && b !== undefined && b.epoch > a.epoch,
+  );
+}
+
 /** Slots for which two maps name different holders at one epoch. */
 export interface Dispute extends SlotRange {
   readonly epoch: number;

@@ -23,6 +23,8 @@ export type Ancestor = readonly [id: string, end: number];
 const ANCESTORS_KEY = 'feed:ancestors';
 /** The same for the groups that have given their last slots to this one. */
 const INHERITED_KEY = 'feed:inherited';
+/** It exists once the group has turned out to hold slots whose keys it lacks. */
+const MISSED_KEY = 'feed:missed-move';
 const MAX_ANCESTORS = 1024;
 /** The ids that are renewed at every election begin with this. */
 const RENEWED = 'ba15a';
@@ -94,16 +96,29 @@ export function relationOf(keyspace: Keyspace, { id, offset }: FeedPosition): Re
 export function ancestryOf(keyspace: Keyspace): readonly Ancestor[] {
   const { feed } = keyspace;
   const running: Ancestor[] = feed === null ? [] : [[feed.id, feed.offset]];
-  return [...running, ...allAncestors(keyspace)]
-    .filter(([id]) => provesHistory(id))
-    .slice(0, MAX_ANCESTORS);
+  const all = [...running, ...allAncestors(keyspace)].filter(([id]) => provesHistory(id));
+  return all.slice(0, MAX_ANCESTORS);
 }
 
 /** Keeps the {@link ancestryOf} another group. */
 export function inherit(keyspace: Keyspace, ancestry: readonly Ancestor[]): void {
-  const ids = new Set(ancestry.map(([id]) => id));
-  const others = ancestors(keyspace, INHERITED_KEY).filter(([id]) => !ids.has(id));
-  store(keyspace, INHERITED_KEY, [...ancestry, ...others]);
+  const ends = new Map<string, number>();
+  for (const [id, end] of [...ancestry, ...ancestors(keyspace, INHERITED_KEY)])
+    ends.set(id, Math.max(end, ends.get(id) ?? 0));
+  store(keyspace, INHERITED_KEY, [...ends]);
+}
+
+/** The group has been rolled back to before a move. Any earlier position may stand for keys that it lacks. */
+export function forgetAncestry(keyspace: Keyspace): void {
+  if (keyspace.level < FIFTH_LEVEL) return;
+  endFeed(keyspace);
+  for (const key of [ANCESTORS_KEY, INHERITED_KEY]) keyspace.programs.delete(key, 0);
+  keyspace.programs.set(MISSED_KEY, '1', 0);
+}
+
+/** Whether {@link forgetAncestry} has ever been called. */
+export function hasMissedMove({ programs }: Keyspace): boolean {
+  return programs.peek(MISSED_KEY) !== undefined;
 }
 
 function endAmong(list: readonly Ancestor[], id: string): number | null {

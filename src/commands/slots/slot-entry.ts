@@ -8,7 +8,14 @@ import { encodeCommand } from '../../resp/command-encoder.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { touches } from '../../slots/commit/ledger.ts';
-import { claim, merge, restoredAs, seize, withTiesBroken } from '../../slots/directory.ts';
+import {
+  claim,
+  merge,
+  restoredAs,
+  seize,
+  showsMissedMove,
+  withTiesBroken,
+} from '../../slots/directory.ts';
 import {
   decline,
   dropArrival,
@@ -43,7 +50,7 @@ import { whyMapIsNeeded } from '../../slots/unsharding.ts';
 import { type DataCommand, dataCommand } from '../command.ts';
 import { SLOT_LOCKED } from '../cross-group/scope.ts';
 import { stampAnew } from '../definitions/merge.ts';
-import { inherit } from '../feed/ancestry.ts';
+import { forgetAncestry, inherit } from '../feed/ancestry.ts';
 import { voidPosition } from '../follow/state.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { entryExclusion } from '../load/exclusions.ts';
@@ -139,11 +146,8 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
       : NOT_SHARDED;
   }
   switch (operation.kind) {
-    case 'news': {
-      const { groups, ranges } = operation.news;
-      const known = beforeNews(keyspace, state, operation.news);
-      return change(groups.length === 0 ? learn(known, ranges) : merge(known, operation.news));
-    }
+    case 'news':
+      return change(afterNews(keyspace, state, operation.news));
     case 'claim': {
       const next = claim(state, operation.slots);
       return typeof next === 'number' ? slotIsBusy(next) : change(next);
@@ -178,6 +182,14 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
     default:
       return unreachable(operation);
   }
+}
+
+function afterNews(keyspace: Keyspace, state: SlotState, news: News): SlotState {
+  const known = beforeNews(keyspace, state, news);
+  // News without groups is this group's own decision.
+  if (news.groups.length === 0) return learn(known, news.ranges);
+  if (showsMissedMove(state, news)) forgetAncestry(keyspace);
+  return merge(known, news);
 }
 
 function restored({ crossGroup }: Keyspace, state: SlotState, cluster: string): SlotState {

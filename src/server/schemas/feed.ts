@@ -90,7 +90,12 @@ export const FEED_EXPORT: Schema = object(
     slots: RANGES,
     ...fields(list(STRING), 'libraries indexes'),
   },
-  { relations: list({ enum: ['behind', 'ahead', 'forked', null] }) },
+  {
+    judgement: object({
+      relations: list({ enum: ['behind', 'ahead', 'forked', null] }),
+      lacksKeys: FLAG,
+    }),
+  },
 );
 
 export const FOLLOW_CHECK: Schema = object({

@@ -5,25 +5,7 @@ import { copyVolume } from '../disks/repair/harm.ts';
 import { catchUp, contentOf, SimReplica } from '../feed/sim-replica.ts';
 import { SimCluster } from '../sim-cluster.ts';
 import { PlainClient, STANDALONE } from '../standalone/plain-client.ts';
-import { contentOfAll, Sites } from './sites.ts';
-
-const keys = (prefix, count) =>
-  Array.from({ length: count }, (_, i) => ['SET', `${prefix}:${i}`, 'v']);
-
-function restart(nodes, whileDown = () => {}) {
-  for (const node of nodes) node.crash('kill');
-  whileDown();
-  for (const node of nodes) node.restart();
-}
-
-/** Copies the volumes of a group, and returns the function that restarts it on those copies. */
-function snapshotOf({ nodes }) {
-  const copies = nodes.map(({ machine }) => copyVolume(machine.disk));
-  return () =>
-    restart(nodes, () => {
-      for (const putBack of copies) putBack();
-    });
-}
+import { contentOfAll, keys, restart, Sites, snapshotOf } from './sites.ts';
 
 function following(source, standby, options = []) {
   const sites = new Sites(SEED, source, standby, options);
@@ -101,36 +83,6 @@ t.test('a rollback is found although the source has a group without slots by the
   t.match(sites.info(), { source_state: 'halted', source_problem: 'an earlier state' });
   t.same(contentOfAll(sites.standby), before);
 });
-
-for (const [sizes, slots] of [
-  [[1], '0-16383'],
-  [[1, 1], '8192-16383'],
-]) {
-  for (const isRolledBack of [true, false]) {
-    const what = isRolledBack ? 'halts for a rollback' : 'follows';
-    t.test(`a standby ${what} after a group has given slots ${slots} away`, async (t) => {
-      const sites = following(sizes, [1], ['--repl-backlog-ttl', '2', '--repl-timeout', '3']);
-      const last = sizes.length - 1;
-      const rollBack = snapshotOf(sites.source.groups[last]);
-      sites.write(...keys('new', 10));
-      const [before] = sites.compared();
-      sites.standby.nodes[0].crash('kill');
-      if (isRolledBack) rollBack();
-      // The feed ends meanwhile, so the standby needs a new copy. The slots pass through a further group.
-      sites.source.pass(30_000);
-      sites.addGroup(1);
-      sites.addGroup(1);
-      for (const from of [last, last + 1]) {
-        t.equal(sites.source.move(from, from + 1, slots), 'OK');
-        sites.source.settle();
-      }
-      sites.standby.nodes[0].restart();
-      sites.source.pass(12_000);
-      t.equal(sites.info().source_state, isRolledBack ? 'halted' : 'following');
-      t.same(contentOfAll(sites.standby), before);
-    });
-  }
-}
 
 t.test('a repeated REPLICAOF at a group without slots keeps the position', async (t) => {
   const sites = new Sites(SEED, [1], [1, 1]);

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Prng } from '../../../src/base/prng.ts';
+import { copyVolume } from '../disks/repair/harm.ts';
 import { contentOf } from '../feed/sim-replica.ts';
 import { ShardedCluster } from '../groups/sharded-cluster.ts';
 import { Simulation } from '../machine/sim-world.ts';
@@ -8,6 +9,24 @@ import { PlainClient, STANDALONE } from '../standalone/plain-client.ts';
 export const ACCOUNTS = Array.from({ length: 30 }, (_, i) => `account:${i}`);
 
 export const sumOf = (values) => values.reduce((sum, value) => sum + Number(value ?? 0), 0);
+
+export const keys = (prefix, count) =>
+  Array.from({ length: count }, (_, i) => ['SET', `${prefix}:${i}`, 'v']);
+
+export function restart(nodes, whileDown = () => {}) {
+  for (const node of nodes) node.crash('kill');
+  whileDown();
+  for (const node of nodes) node.restart();
+}
+
+/** Copies the volumes of a group, and returns the function that restarts it on those copies. */
+export function snapshotOf({ nodes }) {
+  const copies = nodes.map(({ machine }) => copyVolume(machine.disk));
+  return () =>
+    restart(nodes, () => {
+      for (const putBack of copies) putBack();
+    });
+}
 
 /** A single group is not sharded. */
 export function site(simulation, sizes, first, options = []) {

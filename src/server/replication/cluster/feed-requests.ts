@@ -15,7 +15,7 @@ import type { Session } from '../../session/session.ts';
 import type { FeedEntries, FeedHost } from '../feed/feed-entries.ts';
 import type { ExportFacts, ExportForm } from '../files/export-run.ts';
 import { LeaderBarrier } from './leader-barrier.ts';
-import { type Relations, relationsTo } from './relations.ts';
+import { type Judgement, judge } from './relations.ts';
 import type { Retention } from './retention.ts';
 import type { StoredOffset, StoredOffsets } from './stored-offsets.ts';
 
@@ -78,7 +78,7 @@ export interface GroupExport extends Pick<FeedFacts, 'id' | 'markedAt' | 'time'>
   readonly libraries: readonly string[];
   readonly indexes: readonly string[];
   /** Of the position in the request. Release 0.4 tells none. */
-  readonly relations?: Relations;
+  readonly judgement?: Judgement;
 }
 
 export interface Exports extends Pick<LocalReplication, 'nextOfExport' | 'keepExport'> {
@@ -260,7 +260,7 @@ export class FeedRequests {
           slots,
           libraries,
           indexes,
-          relations: relationsTo(replica.keyspace, had),
+          judgement: judge(replica.keyspace, had),
         };
         done(JSON.stringify(part));
       }

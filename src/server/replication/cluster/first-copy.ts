@@ -202,7 +202,7 @@ export class FirstCopy implements ExportedKeys {
   }
 
   #complete(): void {
-    const { consumer, ready } = this.#setup;
+    const { consumer, history, ready } = this.#setup;
     const parts = [...this.#parts.values()];
     const ranges = parts.flatMap(({ slots }) => slots);
     const first = parts.find(({ slots }) => rangeAt(slots, 0) !== undefined);
@@ -225,7 +225,8 @@ export class FirstCopy implements ExportedKeys {
         defines: id === first.id,
         moved: [],
       }));
-    const relation = relationToCluster(parts.map(({ relations = [] }) => relations));
+    const answers = new Map([...this.#parts].map(([group, part]) => [group, part.judgement]));
+    const relation = relationToCluster(partsOf(history), answers);
     ready({ ...first, time, version }, { consumer, time, places }, relation);
   }
 }

@@ -1,6 +1,7 @@
 /** How a consumer's position relates to a source of several groups. */
 import {
   type FeedPosition,
+  hasMissedMove,
   provesHistory,
   type Relation,
   relationOf,
@@ -20,17 +21,28 @@ export function extentOf({ id, offset, moved }: Place): FeedPosition {
   return { id, offset: moved.reduce((a, b) => Math.max(a, b), offset) };
 }
 
-/** The parts of a position: one in each group's feed, or only one if it has no cursor. */
-export function partsOf(position: Position | undefined): FeedPosition[] {
-  if (position?.cursor === undefined) return position === undefined ? [] : [position];
-  return parseCursor(position.cursor)?.places.map(extentOf) ?? [];
+/** The part of a position that is in one group's feed. Without a cursor, it may be any group's. */
+interface Part extends FeedPosition {
+  readonly group?: string;
 }
 
-/** What one group says of each part of a position; null: the part's id proves nothing. */
-export type Relations = readonly (Relation | null)[];
+export function partsOf(position: Position | undefined): Part[] {
+  if (position?.cursor === undefined) return position === undefined ? [] : [position];
+  const places = parseCursor(position.cursor)?.places ?? [];
+  return places.map((place) => ({ group: place.group, ...extentOf(place) }));
+}
 
-export function relationsTo(keyspace: Keyspace, parts: readonly FeedPosition[]): Relations {
-  return parts.map((part) => relationOf(keyspace, part) ?? null);
+/** What one group says of a position. */
+export interface Judgement {
+  /** Of each part; null: its id proves nothing. */
+  readonly relations: readonly (Relation | null)[];
+  /** The group has lost the keys of a move since, which the position may stand for in another's feed. */
+  readonly lacksKeys: boolean;
+}
+
+export function judge(keyspace: Keyspace, parts: readonly FeedPosition[]): Judgement {
+  const relations = parts.map((part) => relationOf(keyspace, part) ?? null);
+  return { relations, lacksKeys: hasMissedMove(keyspace) && !relations.includes('behind') };
 }
 
 /** For a consumer that gets the keys of this node's group alone. */
@@ -38,18 +50,26 @@ export function relationToGroup(
   { keyspace }: Replica,
   position: Position | undefined,
 ): Relation | undefined {
-  return relationToCluster([relationsTo(keyspace, partsOf(position))]);
+  const parts = partsOf(position);
+  return relationToCluster(parts, new Map([['', judge(keyspace, parts)]]));
 }
 
 /**
- * `answers`: those of all groups that serve slots. A part is known only to its own group, or to the one that
- * has taken that group's last slots, so the best answer counts for it.
+ * `answers`: those of the groups that serve slots. Each decides on its own part. Any other part is known only
+ * to the group that has taken the last slots of its feed, so the best answer counts for it.
  */
-export function relationToCluster(answers: readonly Relations[]): Relation | undefined {
-  const length = Math.max(0, ...answers.map((one) => one.length));
-  const best = (part: number): Relation | undefined =>
-    BEST_FIRST.find((relation) => answers.some((one) => one[part] === relation));
-  return worst(Array.from({ length }, (_, part) => best(part)));
+export function relationToCluster(
+  parts: readonly Part[],
+  answers: ReadonlyMap<string, Judgement | undefined>,
+): Relation | undefined {
+  const all = [...answers.values()];
+  const relation = worst(
+    parts.map(({ group = '' }, i) => {
+      const judges = answers.has(group) ? [answers.get(group)] : all;
+      return BEST_FIRST.find((best) => judges.some((one) => one?.relations[i] === best));
+    }),
+  );
+  return relation === 'behind' && all.some((one) => one?.lacksKeys) ? 'forked' : relation;
 }
 
 /** A position, and the group in whose feed it is unless its cursor names those. */
