@@ -7,6 +7,10 @@ import type { Run } from '../run.ts';
 
 /** Milliseconds in which a node gives up a silent connection, and finds a leader that is back. */
 const RECONNECT = 1700;
+/** Milliseconds. Even there and back such a delay starts no election, so it excuses no error. */
+export const MAX_LAG = 250;
+/** The round trips of a new connection: its opening, the two of its handshake, and its first heartbeat. */
+const RECONNECT_TRIPS = 4;
 /** A process that has been in one turn for this many ms counts as hanging. */
 const HANGS = 200;
 /** Milliseconds in which an undisturbed majority must elect a leader, split votes included. */
@@ -101,8 +105,16 @@ export class Availability {
 
   /** The connections between two nodes are broken, which is like a failover to the commands on them. */
   disconnect(a: Node, b: Node): void {
-    if (b.group?.leader === b) this.#failovers.mark(pathOf(a, b.group));
-    if (a.group?.leader === a) this.#failovers.mark(pathOf(b, a.group));
+    const isDelayed = this.#distant.includes(a) || this.#distant.includes(b);
+    for (const [node, other] of [
+      [a, b],
+      [b, a],
+    ]) {
+      if (other.group?.leader !== other) continue;
+      const end = this.#failovers.begin(pathOf(node, other.group));
+      if (isDelayed) this.#run.simulation.after(RECONNECT_TRIPS * MAX_LAG, end);
+      else end();
+    }
   }
 
   /** A node can install a small snapshot between two polls. */
@@ -120,6 +132,16 @@ export class Availability {
 
   lackedSlotMap({ node, start, end }: Span): boolean {
     return this.#down.held([`map of ${node.name}`], start, end);
+  }
+
+  /** Whether its node had yet to apply the entry that gave its group the present feature level. */
+  lackedLevel({ node, start, end }: Span): boolean {
+    return this.#down.held([`level of ${node.name}`], start, end);
+  }
+
+  /** Whether the link between the leaders of two groups was cut. */
+  wereLeadersApart({ start, end }: Span): boolean {
+    return this.#down.held(['leaders'], start, end);
   }
 
   wasDown(groups: readonly Group[], { node, start, end }: Span): boolean {
@@ -158,9 +180,13 @@ export class Availability {
       const isUp = working.includes(node) && member && isSound(member) && !server.isStopping;
       this.#down.observe(`log of ${name}`, isLeftBehind(node));
       this.#down.observe(`map of ${name}`, cannotStoreSlotMap(node));
+      this.#down.observe(`level of ${name}`, isBelowItsLeader(node));
       this.#down.observe(name, !isUp || this.#lives.get(node) !== machine.lives);
       this.#lives.set(node, machine.lives);
     }
+    const leaders = groups.flatMap(({ leader }) => leader ?? []);
+    const isCutOff = (a: Node): boolean => leaders.some((b) => !this.#areLinked(a, b));
+    this.#down.observe('leaders', leaders.some(isCutOff));
     for (const group of [...groups, ...lostGroups]) {
       const quorum = this.#quorumOf(group, working);
       this.#observe(group, quorum, nodes);
@@ -259,6 +285,10 @@ export class Availability {
 /** Its leader goes on without it, because it has no room for entries. */
 function isLeftBehind({ replica }: Node): boolean {
   return replica?.snapshots.bound.excused.includes(replica.self) === true;
+}
+
+function isBelowItsLeader({ replica, group }: Node): boolean {
+  return replica?.keyspace.level < group?.leader?.replica?.keyspace.level;
 }
 
 function cannotStoreSlotMap(node: Node): boolean {

@@ -55,6 +55,13 @@ export const EXEMPTIONS: readonly Exemption[] = [
     applies: (trial) => trial.run.availability.failoverTime([trial.node.group], trial) > 0,
   },
   {
+    name: 'level not yet applied',
+    reason: 'A node that has started has waited for its log for all of `raft.election-hold`.',
+    errors: /^(LOADING Raft module|NO-REPLY connection closed)/,
+    applies: (trial) =>
+      trial.run.availability.lackedLevel(trial) && trial.end - trial.start >= trial.holdTime,
+  },
+  {
     name: 'no member',
     reason: "The client's node had not joined a group yet, or was removed from it.",
     errors: /^(NO-REPLY|LATE|TIMEOUT|TRYAGAIN|CLUSTERDOWN|NOTLEADER|LOADING|NOCLUSTER)/,
@@ -100,11 +107,21 @@ export const EXEMPTIONS: readonly Exemption[] = [
     name: 'locks over a slow link',
     reason:
       "Transactions on one slot take turns, and each needs round trips to the client's node and to a majority.",
-    errors: /^LATE/,
+    errors: /^(LATE|NO-REPLY timeout)/,
     applies: (trial) =>
       trial.run.fleet.groups.length > 1 &&
       trial.end - trial.start <=
         trial.allowedTime + trial.run.availability.delayedTime(trial.needed.groups, trial),
+  },
+  {
+    name: 'definition for a group out of reach',
+    reason:
+      'A change of users, functions or scripts waits four election timeouts for it (docs/sharding-reference.md).',
+    errors: /^LATE/,
+    applies: (trial) =>
+      trial.commands.some(([name]) => /^(ACL|FUNCTION|SCRIPT)$/i.test(name)) &&
+      trial.run.availability.wereLeadersApart(trial) &&
+      trial.end - trial.start <= trial.allowedTime + 4 * trial.electionTimeout,
   },
   {
     name: 'write at a full log',

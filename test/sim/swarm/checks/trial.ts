@@ -94,6 +94,10 @@ export class Trial {
     return (this.node.server?.settings.raftElectionHold ?? 0) - POLL;
   }
 
+  get electionTimeout(): number {
+    return this.node.server?.settings.raftElectionTimeout ?? 0;
+  }
+
   /** Milliseconds after which its reply is late. */
   get allowedTime(): number {
     return this.commands.reduce(

@@ -1,4 +1,5 @@
 import type { Prng } from '../../../../src/base/prng.ts';
+import { MAX_LAG } from '../checks/availability.ts';
 import type { Feature } from '../feature.ts';
 import type { Node } from '../fleet.ts';
 import { between, pick, shuffled } from '../random.ts';
@@ -134,9 +135,6 @@ export const awayAndBack: Feature = {
     run.conditions.mark('outage');
   },
 };
-
-/** Milliseconds. Even there and back it starts no election, so it excuses no error. */
-const MAX_LAG = 250;
 
 /** For some time, what nodes send to a follower arrives late, so that it decides on old state. */
 export const lag: Feature = {
