@@ -114,6 +114,11 @@ export class Membership {
     return this.#raft.now - found.lastContact < this.#raft.electionTimeout;
   }
 
+  /** Leader: the same, but only once `id` has accepted an entry. A new leader presumes that all answer. */
+  acceptsEntries(id: NodeId): boolean {
+    return this.answers(id) && this.#progressOf(id)?.match !== NO_INDEX;
+  }
+
   /** Leader: whether `id` has answered since `time`. */
   hasAnsweredSince(id: NodeId, time: number): boolean {
     return id === this.#raft.self || (this.#progressOf(id)?.lastContact ?? 0) > time;

@@ -117,7 +117,10 @@ function whyNeedless({ configuration, directory }: Situation, witness: Member): 
 }
 
 /** Whether a majority of the voters that remain without this witness answers. */
-export function canDoWithout({ configuration, answers }: Situation, witness: Member): boolean {
+export function canDoWithout(
+  { configuration, answers }: Pick<Situation, 'configuration' | 'answers'>,
+  witness: Member,
+): boolean {
   const others = voterIds(configuration).filter((id) => id !== witness.id);
   return others.filter((id) => answers(id)).length * 2 > others.length;
 }

@@ -1,6 +1,6 @@
 import { addressText } from '../../base/address.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
-import { NO_TERM, type Term } from '../../base/ids.ts';
+import { NO_TERM, type NodeId, type Term } from '../../base/ids.ts';
 import type { HostPort } from '../../commands/local.ts';
 import { electableMembers, type Member } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -130,7 +130,9 @@ export class Placement {
       return;
     }
     const { witness } = step;
-    const mayDrop = canDoWithout(situation, witness);
+    const { configuration } = situation;
+    const answers = (id: NodeId): boolean => replica.membership.acceptsEntries(id);
+    const mayDrop = canDoWithout({ configuration, answers }, witness);
     if (step.kind === 'move') {
       const isDue = hurries || waited >= (step.why === ON_FOLLOWER ? FOLLOWER_DELAY : MOVE_DELAY);
       if (mayDrop && mayAsk && isDue) this.#place(replica);

@@ -47,6 +47,25 @@ t.test('the host of a witness stays while a pair lives on that vote', (t) =>
   }),
 );
 
+t.test('a new leader keeps its witness while the other member has never answered it', (t) =>
+  story(t, { groups: [2, 3] }, async (run, [a, b, ...others]) => {
+    const host = witnessHost(run, a);
+    const other = others.find((node) => node !== host);
+    run.hasRemovals = true;
+    b.crash('kill');
+    await run.ask(other.group.leader, 'RAFT.NODE', 'REMOVE', `${host.replica.self}`);
+    await run.sleep(5000);
+    a.crash('kill');
+    a.restart();
+    await run.tasks.until(() => a.replica?.servesReads, 10_000, 1);
+    host.crash('kill');
+    await run.sleep(800);
+    host.restart();
+    await run.sleep(8000);
+    t.equal((await run.ask(a, 'SET', 'b', '1')).error, '');
+  }),
+);
+
 t.test('when its host has left, a witness is already elsewhere', (t) =>
   story(t, { groups: [2, 3] }, async (run, [a]) => {
     const host = witnessHost(run, a);
