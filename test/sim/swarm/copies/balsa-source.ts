@@ -64,6 +64,12 @@ export class BalsaSource extends Source {
     return pick(random, group?.nodes.filter(({ isVoter }) => isVoter) ?? [])?.address;
   }
 
+  override isStrangerAt(address: Address | undefined): boolean {
+    return this.site.fleet.all.some(
+      (node) => node.isForeign && node.address.host === address?.host,
+    );
+  }
+
   update(): void {
     const { fleet, keys, conditions, now } = this.site;
     this.watch.update();

@@ -61,6 +61,11 @@ export abstract class Source {
   /** Writes until the run ends. */
   abstract work(random: Prng): Promise<unknown>;
 
+  /** Whether an unrelated cluster has taken this address over. */
+  isStrangerAt(_address: Address | undefined): boolean {
+    return false;
+  }
+
   protected begin(workload: Workload, isLocal = false): Write {
     const id = `w${this.writes.size + 1}`;
     const times = { start: this.run.now, acknowledgedAt: Number.POSITIVE_INFINITY };

@@ -125,7 +125,9 @@ export class Standby implements Copy {
     const contents = united(groups.map((group) => this.#followed.get(group) ?? new Map()));
     if (contents === null || String(value).includes('before its data had arrived')) return;
     judgeState(source, 'the promoted standby', contents);
-    if (value === 'OK' && !isInDoubt)
+    // A standby that has no copy yet knows its source only by the address.
+    const hasOtherSource = this.#stored.size === 0 && source.isStrangerAt(this.#address);
+    if (value === 'OK' && !isInDoubt && !hasOtherSource)
       judgeComplete(source, 'the promoted standby', contents, start);
   }
 
