@@ -20,8 +20,8 @@ export class Liveness {
   #lookedAt = Number.NEGATIVE_INFINITY;
   /** When each node last said that it was busy with a long command. */
   readonly #busyAt: Map<NodeId, number> = new Map();
-  /** When the link to each node was last found silent. */
-  readonly #renewedAt: Map<NodeId, number> = new Map();
+  /** Since when the last silent link to each node had been without an answer. */
+  readonly #silentSince: Map<NodeId, number> = new Map();
 
   constructor(setup: LivenessSetup) {
     this.#setup = setup;
@@ -71,9 +71,9 @@ export class Liveness {
     return clock.monotonic() - heard > SILENT_ELECTIONS * settings.raftElectionTimeout;
   }
 
-  /** Whether a link to the same node was found silent after this one was established. */
+  /** Whether a link to the same node fell silent after this one was established. */
   isSuspect(link: PeerLink): boolean {
-    return (this.#renewedAt.get(link.id) ?? 0) > (link.lastConnectedAt ?? 0);
+    return (this.#silentSince.get(link.id) ?? 0) > (link.lastConnectedAt ?? 0);
   }
 
   /** Reopens silent links, in every role: candidates need answers, too. */
@@ -85,7 +85,7 @@ export class Liveness {
     for (const link of peers.all()) {
       if (link.isOutdated) link.renew('TLS setting changed');
       if (!this.isSilent(link)) continue;
-      this.#renewedAt.set(link.id, now);
+      this.#silentSince.set(link.id, link.unansweredSince ?? now);
       link.renew('no answer');
     }
   }

@@ -37,4 +37,8 @@ t.test('a follower replaces a link that dies while it waits for a reply', async 
   simulation.network.swallowConnections(follower.machine.name, leader.machine.name);
   t.equal(client.next(), 2);
   t.ok(simulation.now - start < 3000, `it took ${simulation.now - start} ms`);
+  const { connections } = follower.server.proxy.member;
+  const { current } = connections;
+  cluster.pass(3000);
+  t.ok(connections.current === current, 'the new link stays when the others are found dead too');
 });
