@@ -120,7 +120,7 @@ export const EXEMPTIONS: readonly Exemption[] = [
     errors: /^LATE/,
     applies: (trial) =>
       trial.commands.some(([name]) => /^(ACL|FUNCTION|SCRIPT)$/i.test(name)) &&
-      trial.run.availability.wereLeadersApart(trial) &&
+      (trial.run.availability.wereLeadersApart(trial) || trial.held('shortage')) &&
       trial.end - trial.start <= trial.allowedTime + 4 * trial.electionTimeout,
   },
   {

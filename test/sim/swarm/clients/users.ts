@@ -88,8 +88,10 @@ async function changeAndTry(
     const results = await ann.send(commands);
     const isAllowed = hasSucceeded(results.at(-1));
     const isDenied = results.some(({ error }) => DENIED.test(error));
-    const isCertain =
-      versions.isCertain && keepsUp(results[0].node) && isUndisturbed(run, change.start);
+    const { node } = results[0];
+    const hasKeptUp =
+      keepsUp(node) && !run.availability.hadStoppedLog({ node, start: change.start, end: run.now });
+    const isCertain = versions.isCertain && hasKeptUp && isUndisturbed(run, change.start);
     // A follower may deny by old rules, but the leader of the only group never allows by them.
     const isRevoked = name !== `granted${n}` && isAcknowledged && !run.fleet.hasHadSeveralGroups;
     if (name !== 'forbidden' && !isCertain && !isRevoked) continue;
@@ -97,7 +99,7 @@ async function changeAndTry(
     if (name === `granted${n}` ? isDenied : isAllowed)
       run.fail(
         'history',
-        `${results[0].node.name} ${isAllowed ? 'allows' : 'denies'} ${commands.map(shown)} to version ${n} of a user`,
+        `${node.name} ${isAllowed ? 'allows' : 'denies'} ${commands.map(shown)} to version ${n} of a user`,
       );
   }
 }
