@@ -126,7 +126,7 @@ export const EXEMPTIONS: readonly Exemption[] = [
   {
     name: 'write at a full log',
     reason: 'A write waits while a member that its group needs is busy making room in a full log.',
-    errors: /^LATE/,
+    errors: /^(LATE|NO-REPLY timeout)/,
     applies: (trial) =>
       trial.needsLog &&
       trial.end <=

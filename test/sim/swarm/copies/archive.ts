@@ -95,12 +95,11 @@ export class Archive implements Copy {
   #judgeEnd(): void {
     const { source } = this;
     const { failure, bases, lines } = this.#tool;
-    if (failure === null) return;
-    source.run.say(`${NAME} has ended: ${failure.message}`);
-    if (!failure.message.startsWith('cannot follow'))
+    if (failure !== null) source.run.say(`${NAME} has ended: ${failure.message}`);
+    if (failure !== null && !failure.message.startsWith('cannot follow'))
       source.run.fail('exit', `${NAME} has ended: ${failure.stack}`);
-    // It warns of each address that has another cluster, and ends with the problem of the last address.
-    if (![...lines, failure.message].some((line) => line.includes('another folder'))) return;
+    // It warns of each address that has another cluster, and goes on while one may still be the source's.
+    if (![...lines, failure?.message].some((line) => line?.includes('another folder'))) return;
     const had = bases.length === 0 ? null : readContents(this.#tool.restored());
     source.update();
     // A source that has lost nothing must be found again, and continued in the same folder.
