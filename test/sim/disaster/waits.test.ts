@@ -102,3 +102,16 @@ t.test('the link that a standby has given up does not hold back its count', asyn
   const waited = () => client.call('INCR', 'n') && client.call('WAIT', 3, 1500);
   t.same(Array.from({ length: 10 }, waited), new Array(10).fill(3));
 });
+
+t.test('a standby is counted once although it is promoted and follows again', async (t) => {
+  const sites = new Sites(SEED, [1, 1], [1]);
+  sites.follow();
+  sites.source.pass(2000);
+  const client = sites.connect(sites.source);
+  client.call('SET', 'a', 1);
+  t.equal(client.call('WAIT', 1, 5000), 1);
+  client.send('WAIT', 2, 1500);
+  t.equal(sites.connect(sites.standby).call('REPLICAOF', 'NO', 'ONE'), 'OK');
+  sites.follow();
+  t.equal(client.next(), 1);
+});

@@ -79,6 +79,8 @@ export class ClusterFeed {
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
+    // The consumer may return under another name, and would count twice. It may still need the backlogs.
+    for (const { group } of this.#stored) this.#leaders.ask(group, ['WITHDRAW'], () => {});
     this.#leaders.close();
   }
 

@@ -128,8 +128,8 @@ export class FeedRequests {
     else if (request === 'EXPORT') this.#export(replica, session, rest, done);
     else if (request === 'NEXT') this.#exports.nextOfExport(session, done);
     else if (request === 'KEEP') done(this.#exports.keepExport(session));
-    else if (request === 'LEAVE') {
-      this.#retention.leave(consumer);
+    else if (request === 'LEAVE' || request === 'WITHDRAW') {
+      if (request === 'LEAVE') this.#retention.leave(consumer);
       this.#stored.forget(consumer);
       done(OK);
     } else done(SYNTAX);
