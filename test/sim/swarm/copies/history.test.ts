@@ -43,3 +43,23 @@ t.test('a commit may overtake the writes since its lock, and no earlier ones', a
   t.equal(why({ a: '1', b: '3' }), null);
   t.not(why({ a: '', b: '3' }), null);
 });
+
+t.test(
+  'a key may be gone with the commit that it has outlived, and with no other write',
+  async (t) => {
+    for (const isLocked of [true, false]) {
+      const history = new History();
+      const tags = (a, b) =>
+        new Map([
+          ['a', { text: a, trail: a[0] }],
+          ['b', { text: b, trail: '' }],
+        ]);
+      history.add('g', tags('0', 'hash'));
+      history.add('g', tags('0', 'hash'), isLocked);
+      history.add('g', tags('0', ''), isLocked);
+      history.add('g', tags('1 lease', ''));
+      history.add('g', tags('1', ''));
+      t.equal(history.whyNever(tags('1', 'hash')) === null, isLocked);
+    }
+  },
+);

@@ -12,6 +12,9 @@ interface Line {
   readonly states: Map<string, State>;
   /** The last observation at which the group had no locks. */
   unlockedAt: number;
+  seenAt: number;
+  /** The tags that its last observation has changed under a lock. */
+  committed: ReadonlySet<string>;
 }
 
 /**
@@ -32,20 +35,31 @@ export class History {
   /** Takes the next state of a group. */
   add(group: string, contents: Contents, isLocked = false): void {
     const now = ++this.#count;
-    const line: Line = this.#lines.get(group) ?? { states: new Map(), unlockedAt: 0 };
+    const committed = new Set<string>();
+    const line: Line = this.#lines.get(group) ?? {
+      states: new Map(),
+      unlockedAt: 0,
+      seenAt: 0,
+      committed,
+    };
     this.#lines.set(group, line);
     for (const tag of line.states.keys()) if (!contents.has(tag)) line.states.delete(tag);
     for (const [tag, content] of contents) {
       const before = line.states.get(tag);
       if (before?.text === content.text) continue;
       if (before !== undefined) before.to = now;
-      const from = before === undefined ? 0 : line.unlockedAt + 1;
+      // A key that is overdue when its commit is applied is sent as deleted, along with that commit.
+      const isOfCommit = line.committed.has(tag) && before?.trail === content.trail;
+      const from = before === undefined ? 0 : isOfCommit ? before.from : line.unlockedAt + 1;
+      if (line.unlockedAt < line.seenAt) committed.add(tag);
       const state = { ...content, group, from, to: Number.POSITIVE_INFINITY };
       line.states.set(tag, state);
       this.#states.set(tag + content.text, [...this.#find(tag, content), state]);
       this.#texts.set(tag + content.trail, content.text);
     }
     if (!isLocked) line.unlockedAt = now;
+    line.seenAt = now;
+    line.committed = committed;
   }
 
   /** Null: each group of the source has had its share of these contents at one moment. */
