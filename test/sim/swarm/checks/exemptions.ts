@@ -5,6 +5,7 @@ import { blockingTime } from '../clients/commands.ts';
 import { SCRIPTS } from '../clients/family-scripts.ts';
 import { DIRECTORY_USER } from '../keys.ts';
 import { isAboveFirstLevel } from '../settings.ts';
+import { asksFormerHolder, isNearlyFull } from './needs.ts';
 import type { Trial } from './trial.ts';
 
 export interface Exemption {
@@ -325,13 +326,17 @@ export const EXEMPTIONS: readonly Exemption[] = [
     name: 'memory',
     reason: 'The dataset may not grow near `maxmemory` or the disk reserve.',
     errors: /^OOM /,
-    applies: (trial) => trial.held('memory', 'shortage') && trial.needed.lacksRoom,
+    // A node that is starting does not know yet that the key is another group's.
+    applies: (trial) =>
+      trial.held('memory', 'shortage') &&
+      (trial.needed.lacksRoom || (trial.node.replica == null && isNearlyFull(trial.node))),
   },
   {
     name: 'disk reserve',
     reason: 'Writes stop while the next snapshot fails or would not fit.',
     errors: new RegExp(`^${SNAPSHOTS_FAIL.text.slice(0, 40)}|^${DISK_LOW.text}`),
-    applies: (trial) => trial.held('shortage') && trial.needed.lacksRoom,
+    applies: (trial) =>
+      trial.held('shortage') && (trial.needed.lacksRoom || asksFormerHolder(trial.node)),
   },
   {
     name: 'full disk',

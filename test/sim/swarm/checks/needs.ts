@@ -221,6 +221,13 @@ export function hasShortage(space: LogSpace): boolean {
   return verdict.growthRefusal !== null || verdict.refusal === SNAPSHOTS_FAIL;
 }
 
+/** It has yet to learn that slots have left its own group, which has no room. */
+export function asksFormerHolder({ replica, group }: Node): boolean {
+  const hasLeft = (slot: number): boolean =>
+    replica?.keyspace.slots?.serves(slot) === true && group.slots?.serves(slot) === false;
+  return SLOTS.some(hasLeft) && group.members.some(({ space }) => hasShortage(space));
+}
+
 export function isNearlyFull({ replica, server }: Node): boolean {
   const limit = server?.settings.maxmemory ?? 0;
   return limit > 0 && (replica?.keyspace.bytes ?? EMPTY_BYTES) > NEARLY_FULL * limit;

@@ -1,4 +1,5 @@
 import type { Prng } from '../../../../src/base/prng.ts';
+import { isInCluster } from '../checks/observer.ts';
 import { Connection } from '../connection.ts';
 import type { Feature } from '../feature.ts';
 import type { Node } from '../fleet.ts';
@@ -66,8 +67,8 @@ async function subscribe(run: Run, random: Prng, key: string, at: Node): Promise
   return [];
 }
 
-function isServing({ isVoter, isWitness, machine }: Node): boolean {
-  return isVoter && !isWitness && !machine.isPaused;
+function isServing({ fleet }: Run, { isVoter, isWitness, machine, group }: Node): boolean {
+  return isVoter && !isWitness && !machine.isPaused && isInCluster(fleet, group);
 }
 
 /** A node that lags may not know yet that its group has given slots away. */
@@ -99,7 +100,7 @@ export const subscribers: Feature = {
       if (random.chance(0.02)) open.find(({ missing }) => missing.length === 0)?.connection.close();
       open = open.filter(({ connection }) => connection.isOpen);
       const free = run.fleet.nodes.filter(
-        (node) => isServing(node) && open.every((one) => one.node !== node),
+        (node) => isServing(run, node) && open.every((one) => one.node !== node),
       );
       for (const node of shuffled(random, free).slice(0, most - open.length))
         open.push(...(await subscribe(run, random, key, node)));
