@@ -75,3 +75,30 @@ for (let seed = SEED; seed < SEED + ROUNDS; seed++) {
     );
   });
 }
+
+for (const [role, delay] of [
+  ['leader', 3000],
+  ['follower', 3000],
+  ['follower', 0],
+]) {
+  t.test(
+    `a pop at a ${role}, ${delay} ms into an outage, takes nothing long after its timeout`,
+    async (t) => {
+      const { cluster, leader, followers, pass, connect } = group(SEED);
+      const node = role === 'leader' ? leader : followers[0];
+      const [producer, overdue, patient] = [1, 2, 3].map(() => connect(node));
+      producer.call('RPUSH', 'a', 1, 2);
+      const others = cluster.nodes.filter((other) => other !== node);
+      for (const other of others) other.crash('kill');
+      pass(delay);
+      overdue.send('BLPOP', 'a', 2);
+      patient.send('BLPOP', 'a', 30);
+      pass(6000);
+      for (const other of others) other.restart();
+      t.same(patient.next(), ['a', '1']);
+      pass(100);
+      t.same([overdue.isClosed, overdue.heard], [true, []]);
+      t.same(producer.call('LRANGE', 'a', 0, -1), ['2']);
+    },
+  );
+}

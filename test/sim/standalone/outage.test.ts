@@ -18,7 +18,14 @@ const REQUESTS = [
     [1, 1, 2, 'PONG'],
   ],
   [[['EVAL', "return redis.call('INCR', KEYS[1])", 1, 'script']], [1]],
-  [[['BLPOP', 'empty', 1]], [null]],
+  [[['XREAD', 'BLOCK', 1000, 'STREAMS', 'empty', 0]], [null]],
+  [
+    [
+      ['RPUSH', 'jobs', 'a'],
+      ['BLPOP', 'jobs', 0],
+    ],
+    [1, ['jobs', 'a']],
+  ],
   [[['WATCH', 'watched']], ['OK']],
   [[['PUBLISH', 'nobody', 'hello']], [0]],
   [[['CONFIG', 'SET', 'acllog-max-len', 7]], ['OK']],
