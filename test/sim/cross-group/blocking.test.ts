@@ -12,6 +12,12 @@ function blocked(...words) {
   return Object.assign(client, { id });
 }
 
+function setLatencies(latency) {
+  const names = s.groups.flatMap(({ nodes }) => nodes.map(({ machine }) => machine.name));
+  for (const from of names)
+    for (const to of names) if (from !== to) s.simulation.network.setLatency(from, to, latency);
+}
+
 t.beforeEach(() => producer.call('FLUSHALL'));
 
 t.test('clients are served in their order, from the keys in theirs', async (t) => {
@@ -25,6 +31,9 @@ t.test('clients are served in their order, from the keys in theirs', async (t) =
 });
 
 t.test('a later push to an earlier key waits for the pop of the first', async (t) => {
+  // The promise holds only after two messages, so these must take a known time.
+  setLatencies({ minimum: 0.25, mean: 0, spikeChance: 0, spike: 0 });
+  t.teardown(() => setLatencies(s.simulation.network.options.latency));
   for (const pusher of [connect(), connect(s.leader(0))]) {
     for (const keys of [
       ['a', 'b', 'c'],
