@@ -173,6 +173,7 @@ export class LogSpace {
     this.#peers = raft.role === 'leader' ? this.#measurePeers() : null;
     return storageVerdict({
       own: this.own,
+      isVoter: isVoter(raft.configuration, raft.self),
       peers: this.#peers,
       logLimit: bound.limit,
       isLogFull: this.#holdsWrites,

@@ -41,6 +41,8 @@ export interface PeerStorage {
 
 export interface Measurements {
   readonly own: SpaceReport;
+  /** A leader that is being removed does not vote, and its storage is then no part of a majority. */
+  readonly isVoter: boolean;
   /** The other members, or null if this node does not lead. */
   readonly peers: readonly PeerStorage[] | null;
   readonly logLimit: number;
@@ -69,7 +71,7 @@ export function storageVerdict(measured: Measurements): Verdict {
   const { own, peers } = measured;
   const voters = peers?.filter(({ isVoter }) => isVoter) ?? [];
   const states = voters.map(({ isAvailable, report }) => (isAvailable ? report.state : null));
-  const ofGroup = verdictOf([own.state, ...states]);
+  const ofGroup = verdictOf(measured.isVoter ? [own.state, ...states] : states);
   const shortage = isShort(own.state) && ofGroup !== 'failing' ? own.state : ofGroup;
   const allowed = (of: (report: SpaceReport) => number): number =>
     Math.min(of(own), ofMajority([of(own), ...voters.map(({ report }) => of(report))]));

@@ -25,7 +25,7 @@ function verdict([own, ...others], measured = {}) {
     report: { ...AMPLE, ...report },
   }));
   const rest = { logLimit: 1000, isLogFull: false, hasDiskTimedOut: false, ...measured };
-  return storageVerdict({ own: { ...AMPLE, ...own }, peers, ...rest });
+  return storageVerdict({ own: { ...AMPLE, ...own }, isVoter: true, peers, ...rest });
 }
 
 t.test('writes are admitted, wait for a full log, and are refused by a stuck disk', async (t) => {

@@ -58,3 +58,18 @@ t.test('a majority that fails stops writes, but neither elections nor reads', as
   cluster.node(0).crash('kill');
   t.equal(askNode(cluster, leaderOf(cluster), ['EXISTS', 'flood:0']), '1');
 });
+
+for (const [role, removed] of [
+  ['leader', 0],
+  ['follower', 1],
+]) {
+  t.test(`the removal of a ${role} calls on the member that was left behind`, async (t) => {
+    const { cluster, writes } = flooded(3, [2]);
+    writes.write(5 * LIMIT);
+    writes.stop();
+    const id = String(memberOf(cluster.node(removed)).self);
+    t.equal(askNode(cluster, cluster.node(0), ['RAFT.NODE', 'REMOVE', id]), 'OK');
+    pass(cluster, 3000);
+    t.equal(askNode(cluster, leaderOf(cluster), ['EXISTS', 'flood:0']), '1');
+  });
+}
