@@ -128,7 +128,12 @@ function needsMemory({ steps }: PartRequest): boolean {
   return steps.some(({ command }) => command.flags.includes('denyoom'));
 }
 
-function isServed({ slots: view }: Keyspace, { head }: PartRequest, slots: number[]): boolean {
+/** Whether this group has all the slots of a part. If not, the answer is `moved`. */
+export function isServed(
+  { slots: view }: Keyspace,
+  { head }: PartRequest,
+  slots: number[],
+): boolean {
   const isAlone = head.call !== 'prepare' && head.loans === undefined && !head.writers?.length;
   if (view === null) return isAlone;
   if (head.ranges !== undefined && without(head.ranges, served(view.state)).length > 0)

@@ -120,3 +120,21 @@ t.test('a flush outlasts a series of moves that is longer than its timeout', asy
   }
   t.equal(client.next(), 'OK');
 });
+
+t.test('the line for a slot that moves away does not take turns to learn of it', async (t) => {
+  const { s, connect, ledger, until } = threeGroups(1, [1, 1, 1]);
+  const { network } = s.simulation;
+  const latency = { ...network.options.latency, minimum: 15 };
+  network.setLatency(s.leader(0).machine.name, s.leader(2).machine.name, latency);
+  const clients = Array.from({ length: 40 }, () => connect());
+  for (const client of clients) client.send('MSET', 'c', 1, 'a', 1);
+  until(() => ledger(1).hasLocks);
+  s.pass(100);
+  const { server } = s.leader(1);
+  t.ok(server.status.read().sharding.crossGroup.waiting > 30);
+  const before = server.node.replica.applied;
+  t.equal(s.move(1, 2, s.call(s.leader(1), 'CLUSTER', 'KEYSLOT', 'c')), 'OK');
+  for (const client of clients) t.equal(client.next(), 'OK');
+  const entries = server.node.replica.applied - before;
+  t.ok(entries < 20, `${entries} entries`);
+});

@@ -10,6 +10,7 @@ import {
   refusedWith,
 } from '../../../commands/cross-group/format.ts';
 import type { OutcomeRequest } from '../../../commands/cross-group/outcome.ts';
+import { isServed } from '../../../commands/cross-group/part.ts';
 import { claimOf, slotsOfPart } from '../../../commands/cross-group/part-reader.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
 import { FOLLOW_ENTRY } from '../../../commands/follow/follow-entry.ts';
@@ -195,6 +196,13 @@ export class LockQueue {
       isPreferred: false,
     };
     if (!this.#isBlocked(replica, request, place)) return null;
+    // It would wait for its turn only to be refused, and its entry would hold up those behind it.
+    if (
+      part !== null &&
+      request.takesLock &&
+      !isServed(keyspace, part, slotsOfPart(keyspace, part))
+    )
+      return refuse(answer('moved'));
     const isStuck = this.#isStuck(replica, request);
     if (isStuck && request.holdsLocks) return refuse(answer('busy', { reason: 'stuck' }));
     if (!request.mayWait) return refuse(answer('busy'));
@@ -205,6 +213,7 @@ export class LockQueue {
 
   #waitOf(replica: Replica, waiter: Waiter): LockWait {
     const isFull = this.#waiting.size >= LIMITS.lockWaiters;
+    const map = replica.keyspace.slots?.state;
     return {
       kind: 'wait',
       reason: 'lock',
@@ -215,6 +224,7 @@ export class LockQueue {
         waiter.isStuck = this.#isStuck(replica, waiter);
         waiter.place.isPreferred ||= waiter.isPart && this.#slow.holdsUp(waiter);
         if (!replica.isLeader || (waiter.isStuck && waiter.holdsLocks)) return true;
+        if (waiter.takesLock && replica.keyspace.slots?.state !== map) return true;
         return !this.#isBlocked(replica, waiter, waiter.place);
       },
       hasExpired: (waited) => isFull || waited >= lockWaitTime(this.#host.settings),
