@@ -29,6 +29,8 @@ export interface Piece {
   readonly placement?: Placement | undefined;
   /** With the last piece of the source's last slots: the ids that its feed has had, and their ends. */
   readonly ancestry?: readonly (readonly [id: string, end: number])[] | undefined;
+  /** With the same piece: when the source has found that it had missed a move. */
+  readonly missedMoves?: readonly number[] | undefined;
 }
 
 /**

@@ -23,9 +23,10 @@ export type Ancestor = readonly [id: string, end: number];
 const ANCESTORS_KEY = 'feed:ancestors';
 /** The same for the groups that have given their last slots to this one. */
 const INHERITED_KEY = 'feed:inherited';
-/** It exists once the group has turned out to hold slots whose keys it lacks. */
-const MISSED_KEY = 'feed:missed-move';
+/** The result of {@link missedMoves}, as JSON. */
+const MISSED_KEY = 'feed:missed-moves';
 const MAX_ANCESTORS = 1024;
+const MAX_MISSED_MOVES = 16;
 /** The ids that are renewed at every election begin with this. */
 const RENEWED = 'ba15a';
 const ID_MARK = 'balsa-id ';
@@ -92,7 +93,7 @@ export function relationOf(keyspace: Keyspace, { id, offset }: FeedPosition): Re
   return offset <= (endAmong(allAncestors(keyspace), id) ?? -1) ? 'behind' : 'forked';
 }
 
-/** What a group hands over with its last slots, since it may be gone when a copy returns. */
+/** All ids that prove a history, the running one too. */
 export function ancestryOf(keyspace: Keyspace): readonly Ancestor[] {
   const { feed } = keyspace;
   const running: Ancestor[] = feed === null ? [] : [[feed.id, feed.offset]];
@@ -108,17 +109,33 @@ export function inherit(keyspace: Keyspace, ancestry: readonly Ancestor[]): void
   store(keyspace, INHERITED_KEY, [...ends]);
 }
 
-/** The group has been rolled back to before a move. Any earlier position may stand for keys that it lacks. */
+/**
+ * The times at which this group, or one whose last slots it has taken, has found itself rolled back to before
+ * a move. A copy that was made before any of them may have the only keys of that move.
+ */
+export function missedMoves({ programs }: Keyspace): readonly number[] {
+  const text = programs.peek(MISSED_KEY);
+  return text === undefined ? [] : (JSON.parse(textOf(text as StringValue)) as number[]);
+}
+
+export function addMissedMoves(keyspace: Keyspace, times: readonly number[]): void {
+  if (keyspace.level < FIFTH_LEVEL) return;
+  const latestFirst = [...new Set([...times, ...missedMoves(keyspace)])].sort((a, b) => b - a);
+  keyspace.programs.set(MISSED_KEY, JSON.stringify(latestFirst.slice(0, MAX_MISSED_MOVES)), 0);
+}
+
+/** Ends the feed and drops all ids, so that every earlier position in it counts as `forked`. */
 export function forgetAncestry(keyspace: Keyspace): void {
   if (keyspace.level < FIFTH_LEVEL) return;
   endFeed(keyspace);
   for (const key of [ANCESTORS_KEY, INHERITED_KEY]) keyspace.programs.delete(key, 0);
-  keyspace.programs.set(MISSED_KEY, '1', 0);
 }
 
-/** Whether {@link forgetAncestry} has ever been called. */
-export function hasMissedMove({ programs }: Keyspace): boolean {
-  return programs.peek(MISSED_KEY) !== undefined;
+/** Positions in an unsharded cluster have no cursor, and so cannot tell which missed moves they know. */
+export function settleMissedMoves(keyspace: Keyspace): void {
+  if (missedMoves(keyspace).length === 0) return;
+  forgetAncestry(keyspace);
+  keyspace.programs.delete(MISSED_KEY, 0);
 }
 
 function endAmong(list: readonly Ancestor[], id: string): number | null {

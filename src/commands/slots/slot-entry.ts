@@ -50,7 +50,7 @@ import { whyMapIsNeeded } from '../../slots/unsharding.ts';
 import { type DataCommand, dataCommand } from '../command.ts';
 import { SLOT_LOCKED } from '../cross-group/scope.ts';
 import { stampAnew } from '../definitions/merge.ts';
-import { forgetAncestry, inherit } from '../feed/ancestry.ts';
+import { addMissedMoves, forgetAncestry, inherit, settleMissedMoves } from '../feed/ancestry.ts';
 import { voidPosition } from '../follow/state.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { entryExclusion } from '../load/exclusions.ts';
@@ -188,7 +188,10 @@ function afterNews(keyspace: Keyspace, state: SlotState, news: News): SlotState 
   const known = beforeNews(keyspace, state, news);
   // News without groups is this group's own decision.
   if (news.groups.length === 0) return learn(known, news.ranges);
-  if (showsMissedMove(state, news)) forgetAncestry(keyspace);
+  if (showsMissedMove(state, news)) {
+    forgetAncestry(keyspace);
+    addMissedMoves(keyspace, [Math.floor(keyspace.clock)]);
+  }
   return merge(known, news);
 }
 
@@ -230,8 +233,10 @@ function releaseRefusal(keyspace: Keyspace, slots: readonly SlotRange[]): ErrorR
 
 function unshard(keyspace: Keyspace, state: SlotState): Reply {
   const refusal = unshardRefusal(keyspace, state);
-  if (refusal === null) keyspace.retireSlots();
-  return refusal ?? OK;
+  if (refusal !== null) return refusal;
+  keyspace.retireSlots();
+  settleMissedMoves(keyspace);
+  return OK;
 }
 
 /** Why a group with this map cannot stop being sharded now; null: it can. */
@@ -336,6 +341,7 @@ function storePiece(keyspace: Keyspace, before: SlotState, piece: Piece, keys: B
     // What has expired at the source must not come back.
     if (piece.isLast) keyspace.advance(asUnixMs(piece.clock), keyspace.index);
     if (piece.ancestry?.length) inherit(keyspace, piece.ancestry);
+    if (piece.missedMoves?.length) addMissedMoves(keyspace, piece.missedMoves);
   }
   store(keyspace, state, { kind: 'piece', piece });
   return verdict;

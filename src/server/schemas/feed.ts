@@ -49,7 +49,7 @@ export const FEED_CURSOR: Schema = object(
       MAX_PLACES,
     ),
   },
-  { hasEnded: { const: true } },
+  { hasEnded: { const: true }, missedMoves: list(COUNT) },
 );
 
 export const FEED_COVERAGE: Schema = object(
@@ -90,12 +90,7 @@ export const FEED_EXPORT: Schema = object(
     slots: RANGES,
     ...fields(list(STRING), 'libraries indexes'),
   },
-  {
-    judgement: object({
-      relations: list({ enum: ['behind', 'ahead', 'forked', null] }),
-      lacksKeys: FLAG,
-    }),
-  },
+  { relations: list({ enum: ['behind', 'ahead', 'forked', null] }), missedMoves: list(COUNT) },
 );
 
 export const FOLLOW_CHECK: Schema = object({

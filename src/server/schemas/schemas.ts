@@ -132,7 +132,7 @@ const PIECE = object(
         isLast: { type: 'boolean' },
         clock: { type: 'number', minimum: 0 },
       },
-      { placement: PLACEMENT, ancestry: list(tuple(STRING, COUNT)) },
+      { placement: PLACEMENT, ancestry: list(tuple(STRING, COUNT)), missedMoves: list(COUNT) },
     ),
     needs: { anyOf: [{ type: 'null' }, object({ bytes: COUNT, databases: COUNT })] },
   },

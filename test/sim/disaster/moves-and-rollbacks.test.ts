@@ -41,6 +41,21 @@ function rollBackTarget({ sites, move }, target, slots) {
   rollBack();
 }
 
+function rollBackNewGroup(away) {
+  away.sites.addGroup(1);
+  // A group has files only from its first slots on.
+  away.move(1, 2, '8192');
+  rollBackTarget(away, 2, '8193-12000');
+  away.sites.source.pass(5000);
+}
+
+function unshard({ source }) {
+  const leader = source.leader(0);
+  source.pass(3000);
+  for (const i of [1, 2]) source.must(leader, 'RAFT.SLOTS', 'FORGET', source.id(i));
+  source.must(leader, 'RAFT.SLOTS', 'UNSHARD');
+}
+
 const LOSSES = {
   'the only group is rolled back and drained': [
     [1],
@@ -67,13 +82,28 @@ const LOSSES = {
     },
   ],
   'the target of a move is rolled back': [[1, 1], (away) => rollBackTarget(away, 0, '8192-12000')],
-  'a new group gets slots and is rolled back': [
+  'a new group gets slots and is rolled back': [[1, 1], rollBackNewGroup],
+  'a new group is rolled back, and gets the last slots of another': [
     [1, 1],
     (away) => {
-      away.sites.addGroup(1);
-      // A group has files only from its first slots on.
-      away.move(1, 2, '8192');
-      rollBackTarget(away, 2, '8193-12000');
+      rollBackNewGroup(away);
+      away.move(1, 2, '12001-16383');
+    },
+  ],
+  'a new group is rolled back and drained': [
+    [1, 1],
+    (away) => {
+      rollBackNewGroup(away);
+      away.move(2, 1, '8192-12000');
+    },
+  ],
+  'a new group is rolled back, and the cluster is unsharded': [
+    [1, 1],
+    (away) => {
+      rollBackNewGroup(away);
+      away.move(2, 0, '8192-12000');
+      away.move(1, 0, '12001-16383');
+      unshard(away.sites);
     },
   ],
 };
@@ -123,6 +153,22 @@ t.test('a standby that has accepted the loss of a move halts no more', async (t)
       t.equal(sites.info().source_state, 'halted');
       sites.follow();
       sites.compared();
+    },
+  );
+  t.same([state, after], ['following', before]);
+});
+
+t.test('an accepted loss stays so when its group is drained and filled again', async (t) => {
+  const { state, before, after } = whileAway(
+    [1, 1],
+    ({ move }) => move(1, 2, '8192-12000'),
+    (move, sites) => {
+      rollBackNewGroup({ sites, move });
+      sites.source.pass(8000);
+      t.equal(sites.info().source_state, 'halted');
+      sites.follow();
+      sites.compared();
+      move(2, 1, '8192-12000');
     },
   );
   t.same([state, after], ['following', before]);

@@ -1,7 +1,7 @@
 import { type FeatureLevel, SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { isTransient } from '../../../client/errors.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
-import { ancestryOf } from '../../../commands/feed/ancestry.ts';
+import { ancestryOf, missedMoves } from '../../../commands/feed/ancestry.ts';
 import { MALFORMED, releaseBlockers } from '../../../commands/slots/slot-entry.ts';
 import { TooLarge } from '../../../keyspace/rdb/writer.ts';
 import { MovedKeys } from '../../../keyspace/transfer/moved-keys.ts';
@@ -215,8 +215,16 @@ export class Transfer {
     }
     const isLast = this.#phase === 'sent';
     const clock = offset.reached(this.#releasedAt ?? replica.clock.read());
-    const ancestry = isLast && hasNoSlots(replica) ? ancestryOf(replica.keyspace) : undefined;
-    const piece: Piece = { source, attempt, number: this.#sent++, slots, isLast, clock, ancestry };
+    const history = isLast && hasNoSlots(replica) ? historyOf(replica) : {};
+    const piece: Piece = {
+      source,
+      attempt,
+      number: this.#sent++,
+      slots,
+      isLast,
+      clock,
+      ...history,
+    };
     const needs = { bytes: piece.number === 0 ? bytes : 0, databases: replica.keyspace.count };
     const message = { piece, needs: this.#releasedAt === null ? needs : null, shift: keys.shift };
     const { size, level } = keys;
@@ -341,6 +349,11 @@ export class Transfer {
     this.#keys.close();
     ended(end);
   }
+}
+
+/** What a group hands over with its last slots, since it may be gone when a copy returns. */
+function historyOf({ keyspace }: Replica): Pick<Piece, 'ancestry' | 'missedMoves'> {
+  return { ancestry: ancestryOf(keyspace), missedMoves: missedMoves(keyspace) };
 }
 
 function hasNoSlots({ keyspace: { slots } }: Replica): boolean {

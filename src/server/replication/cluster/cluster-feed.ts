@@ -2,12 +2,11 @@ import { isError, type Reply } from '../../../resp/reply.ts';
 import type { Timer } from '../../../world/world.ts';
 import { listIn, textIn } from '../../groups/calls/own-commands.ts';
 import type { FeedHost } from '../feed/feed-entries.ts';
-import { type Cursor, FeedGap } from './cursor.ts';
+import { type Cursor, extentOf, FeedGap } from './cursor.ts';
 import { READ_BYTES } from './feed-requests.ts';
 import type { GroupFeed } from './group-feed.ts';
 import { isGap, Leaders, type Reading, type Request, reasonOf } from './leaders.ts';
 import { type Cut, Merger } from './merger.ts';
-import { extentOf } from './relations.ts';
 
 // All in ms.
 const CUT_INTERVAL = 100;
@@ -191,6 +190,6 @@ export class ClusterFeed {
  */
 function requireMovedParts(feeds: readonly GroupFeed[], readings: readonly Reading[]): void {
   for (const [i, { group, place }] of feeds.entries())
-    if (extentOf(place).offset > (readings[i]?.limit ?? Number.POSITIVE_INFINITY))
+    if (extentOf(place) > (readings[i]?.limit ?? Number.POSITIVE_INFINITY))
       throw new FeedGap(`group ${group} lacks writes that the consumer has`);
 }

@@ -12,6 +12,11 @@ export interface Place {
   readonly moved: readonly number[];
 }
 
+/** How far a consumer has read the feed. With blocks that were moved up, that is beyond its offset. */
+export function extentOf({ offset, moved }: Pick<Place, 'offset' | 'moved'>): number {
+  return moved.reduce((a, b) => Math.max(a, b), offset);
+}
+
 /** A position in the feed of a whole cluster. Consumers store its text, so later releases must read it. */
 export interface Cursor {
   /** A random name, by which the groups recognize the consumer at whichever node it connects. */
@@ -20,6 +25,8 @@ export interface Cursor {
   readonly places: readonly Place[];
   /** The feed cannot be continued from these places. Release 0.4 says so by leaving them out. */
   readonly hasEnded?: true;
+  /** The moves that groups were known to have missed when the copy was made. */
+  readonly missedMoves?: readonly number[] | undefined;
 }
 
 /** The feed cannot be continued from where its consumer is. */

@@ -1,6 +1,6 @@
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { isInFeed, limitOfId } from '../../../commands/feed/ancestry.ts';
+import { isInFeed, limitOfId, missedMoves } from '../../../commands/feed/ancestry.ts';
 import { sourceTime } from '../../../commands/follow/state.ts';
 import type { LocalReplication } from '../../../commands/load/local-replication.ts';
 import type { RunningFeed } from '../../../replica/feed/feed.ts';
@@ -15,7 +15,7 @@ import type { Session } from '../../session/session.ts';
 import type { FeedEntries, FeedHost } from '../feed/feed-entries.ts';
 import type { ExportFacts, ExportForm } from '../files/export-run.ts';
 import { LeaderBarrier } from './leader-barrier.ts';
-import { type Judgement, judge } from './relations.ts';
+import { type Relations, relationsTo } from './relations.ts';
 import type { Retention } from './retention.ts';
 import type { StoredOffset, StoredOffsets } from './stored-offsets.ts';
 
@@ -78,7 +78,8 @@ export interface GroupExport extends Pick<FeedFacts, 'id' | 'markedAt' | 'time'>
   readonly libraries: readonly string[];
   readonly indexes: readonly string[];
   /** Of the position in the request. Release 0.4 tells none. */
-  readonly judgement?: Judgement;
+  readonly relations?: Relations;
+  readonly missedMoves?: readonly number[];
 }
 
 export interface Exports extends Pick<LocalReplication, 'nextOfExport' | 'keepExport'> {
@@ -260,7 +261,8 @@ export class FeedRequests {
           slots,
           libraries,
           indexes,
-          judgement: judge(replica.keyspace, had),
+          relations: relationsTo(replica.keyspace, had),
+          missedMoves: missedMoves(replica.keyspace),
         };
         done(JSON.stringify(part));
       }

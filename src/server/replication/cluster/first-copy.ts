@@ -225,8 +225,9 @@ export class FirstCopy implements ExportedKeys {
         defines: id === first.id,
         moved: [],
       }));
-    const answers = new Map([...this.#parts].map(([group, part]) => [group, part.judgement]));
-    const relation = relationToCluster(partsOf(history), answers);
-    ready({ ...first, time, version }, { consumer, time, places }, relation);
+    const answers = new Map([...this.#parts].map(([group, part]) => [group, part.relations]));
+    const missed = [...new Set(parts.flatMap(({ missedMoves = [] }) => missedMoves))];
+    const cursor = { consumer, time, places, ...(missed.length > 0 && { missedMoves: missed }) };
+    ready({ ...first, time, version }, cursor, relationToCluster(history, answers, missed));
   }
 }

@@ -6,7 +6,7 @@ import { noteIn } from '../../../commands/search/replication/notes.ts';
 import { Args } from '../../../resp/args.ts';
 import { parseCommand } from '../../../resp/command-parser.ts';
 import { rangeAt } from '../../../slots/ranges.ts';
-import { FeedGap, type Place } from './cursor.ts';
+import { extentOf, FeedGap, type Place } from './cursor.ts';
 
 /** A command of a feed, in RESP. */
 export interface Effect {
@@ -75,7 +75,7 @@ export class GroupFeed {
   get place(): Place {
     const { group, merged: offset } = this;
     const moved = [...this.moved];
-    const extent = moved.reduce((a, b) => Math.max(a, b), offset);
+    const extent = extentOf({ offset, moved });
     const [id = this.id] = this.#formerIds.toArray().find(([, end]) => extent <= end) ?? [];
     return { group, id, offset, defines: this.#defines, moved };
   }

@@ -31,7 +31,8 @@ export class Merger {
   readonly feeds: Map<string, GroupFeed> = new Map();
   /** While a cut is incomplete: the groups of whose feeds it needs more. */
   awaited: readonly string[] = [];
-  readonly #consumer: string;
+  /** What all cursors of this consumer have in common. */
+  readonly #consumer: Pick<Cursor, 'consumer' | 'missedMoves'>;
   #time: number;
   #goal: Goal | null = null;
   #out: Buffer[] = [];
@@ -39,8 +40,8 @@ export class Merger {
   /** The feeds whose first block is waiting for another feed. */
   readonly #waiting: Set<GroupFeed> = new Set();
 
-  constructor({ consumer, time, places }: Cursor) {
-    this.#consumer = consumer;
+  constructor({ consumer, missedMoves, time, places }: Cursor) {
+    this.#consumer = { consumer, ...(missedMoves && { missedMoves }) };
     this.#time = time;
     for (const place of places) this.add(place);
   }
@@ -108,7 +109,7 @@ export class Merger {
     }
     this.#tellTime(goal.time);
     const places = [...this.feeds.values()].map(({ place }) => place);
-    const cursor = { consumer: this.#consumer, time: this.#time, places };
+    const cursor = { ...this.#consumer, time: this.#time, places };
     const bytes = Buffer.concat(this.#out);
     const cut = { cursor, bytes, hasWrites: this.#hasWrites, isCurrent: goal.isCurrent };
     this.#goal = null;

@@ -1,7 +1,6 @@
 /** How a consumer's position relates to a source of several groups. */
 import {
   type FeedPosition,
-  hasMissedMove,
   provesHistory,
   type Relation,
   relationOf,
@@ -9,17 +8,9 @@ import {
 import type { Position } from '../../../commands/feed/position.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import type { Replica } from '../../../replica/replica.ts';
-import { feedIds, type Place, parseCursor } from './cursor.ts';
+import { extentOf, feedIds, parseCursor } from './cursor.ts';
 
 const BEST_FIRST: readonly Relation[] = ['behind', 'ahead', 'forked'];
-
-/**
- * How far a consumer has read the feed of a group. With parts that were moved up, that is beyond its
- * offset.
- */
-export function extentOf({ id, offset, moved }: Place): FeedPosition {
-  return { id, offset: moved.reduce((a, b) => Math.max(a, b), offset) };
-}
 
 /** The part of a position that is in one group's feed. Without a cursor, it may be any group's. */
 interface Part extends FeedPosition {
@@ -29,20 +20,14 @@ interface Part extends FeedPosition {
 export function partsOf(position: Position | undefined): Part[] {
   if (position?.cursor === undefined) return position === undefined ? [] : [position];
   const places = parseCursor(position.cursor)?.places ?? [];
-  return places.map((place) => ({ group: place.group, ...extentOf(place) }));
+  return places.map((place) => ({ group: place.group, id: place.id, offset: extentOf(place) }));
 }
 
-/** What one group says of a position. */
-export interface Judgement {
-  /** Of each part; null: its id proves nothing. */
-  readonly relations: readonly (Relation | null)[];
-  /** The group has lost the keys of a move since, which the position may stand for in another's feed. */
-  readonly lacksKeys: boolean;
-}
+/** What one group says of each part of a position; null: the part's id proves nothing. */
+export type Relations = readonly (Relation | null)[];
 
-export function judge(keyspace: Keyspace, parts: readonly FeedPosition[]): Judgement {
-  const relations = parts.map((part) => relationOf(keyspace, part) ?? null);
-  return { relations, lacksKeys: hasMissedMove(keyspace) && !relations.includes('behind') };
+export function relationsTo(keyspace: Keyspace, parts: readonly FeedPosition[]): Relations {
+  return parts.map((part) => relationOf(keyspace, part) ?? null);
 }
 
 /** For a consumer that gets the keys of this node's group alone. */
@@ -50,26 +35,28 @@ export function relationToGroup(
   { keyspace }: Replica,
   position: Position | undefined,
 ): Relation | undefined {
-  const parts = partsOf(position);
-  return relationToCluster(parts, new Map([['', judge(keyspace, parts)]]));
+  return worst(partsOf(position).map((part) => relationOf(keyspace, part)));
 }
 
 /**
  * `answers`: those of the groups that serve slots. Each decides on its own part. Any other part is known only
  * to the group that has taken the last slots of its feed, so the best answer counts for it.
+ * A move that was missed after the copy was made is a loss, whichever feed the copy has its keys from.
  */
 export function relationToCluster(
-  parts: readonly Part[],
-  answers: ReadonlyMap<string, Judgement | undefined>,
+  position: Position | undefined,
+  answers: ReadonlyMap<string, Relations | undefined>,
+  missedMoves: readonly number[],
 ): Relation | undefined {
-  const all = [...answers.values()];
   const relation = worst(
-    parts.map(({ group = '' }, i) => {
-      const judges = answers.has(group) ? [answers.get(group)] : all;
-      return BEST_FIRST.find((best) => judges.some((one) => one?.relations[i] === best));
+    partsOf(position).map(({ group = '' }, i) => {
+      const judges = answers.has(group) ? [answers.get(group)] : [...answers.values()];
+      return BEST_FIRST.find((best) => judges.some((one) => one?.[i] === best));
     }),
   );
-  return relation === 'behind' && all.some((one) => one?.lacksKeys) ? 'forked' : relation;
+  const known = parseCursor(position?.cursor ?? '')?.missedMoves ?? [];
+  const hasLostKeys = missedMoves.some((time) => !known.includes(time));
+  return relation === 'behind' && hasLostKeys ? 'forked' : relation;
 }
 
 /** A position, and the group in whose feed it is unless its cursor names those. */
