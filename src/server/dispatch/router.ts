@@ -15,7 +15,6 @@ import { isLockedSince } from '../policy/staleness.ts';
 import { mayTryOnFollower } from '../scripts/on-follower.ts';
 import { isDriven } from '../search/driver.ts';
 import { lacksIndex } from '../search/indexer.ts';
-import { isOverduePop } from '../session/overdue-pop.ts';
 import type { Session } from '../session/session.ts';
 import { EARLIER_COMMANDS, type Wait } from '../session/wait.ts';
 import { type FollowingGate, routeOfCopy } from './copy-routes.ts';
@@ -74,7 +73,7 @@ export class Router {
         ? held.forLeader(LOADING)
         : { kind: 'refuse', reply: LOADING };
     }
-    if (task.waits && (session.hasHungUp || this.#isOverdue(session, replica, task))) return CLOSE;
+    if (task.waits && session.hasHungUp) return CLOSE;
     const { refusal } = groups.quarantine;
     if (refusal !== null && session.transport.kind !== 'own')
       return { kind: 'refuse', reply: refusal };
@@ -102,14 +101,6 @@ export class Router {
       );
     }
     return this.#elsewhere(session, replica, task, mayReadStale);
-  }
-
-  /** Whether a leader is back, and this pop has waited for `raft.election-hold` beyond its timeout. */
-  #isOverdue(session: Session, { leader, now }: Replica, { command, args }: Task): boolean {
-    const { waiter } = session;
-    if (waiter?.wait.reason !== 'leader' || waiter.command !== session.commands) return false;
-    const waited = now - waiter.since - this.#host.settings.raftElectionHold;
-    return leader !== NO_NODE && session.hidesOutages && isOverduePop(command, args, waited);
   }
 
   /** The proxy keeps the order only among its own commands, so those that run here must have ended. */

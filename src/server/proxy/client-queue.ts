@@ -3,8 +3,6 @@ import { NO_TERM, type Term } from '../../base/ids.ts';
 import { Queue } from '../../base/queue.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
 import type { Reply } from '../../resp/reply.ts';
-import { decodeCommand } from '../observe/carried.ts';
-import { isOverduePop } from '../session/overdue-pop.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import type { LeaderConnection } from './leader-connection.ts';
 import type { UnblockWhy } from './protocol.ts';
@@ -69,14 +67,6 @@ export class ProxiedCommand {
     this.sentAt = now;
     this.waitsSince = now;
     if (isPatient) this.queue.blocked = this;
-  }
-
-  /** Whether an outage has held this pop for `grace` ms beyond its timeout. A paused leader is no outage. */
-  isOverdue(now: number, grace: number): boolean {
-    const { command, session } = this.pending;
-    const waited = this.pending.waitedUntil(now) - grace;
-    if (waited <= 0 || !session.hidesOutages || this.refusedAt !== null) return false;
-    return isOverduePop(command, decodeCommand(this.body), waited);
   }
 }
 

@@ -240,9 +240,7 @@ export class ProxyClient implements LinkEvents {
 
   #go(command: ProxiedCommand, next: Next): void {
     const { queue, pending } = command;
-    if (command.isOverdue(this.#host.now(), this.#host.settings.raftElectionHold))
-      this.#refuse(command, NOT_SENT);
-    else if (next === 'here') {
+    if (next === 'here') {
       queue.hasRunHere = true;
       this.#host.dispatcher.runHere(pending, command.body);
     } else if (next instanceof ErrorReply) {

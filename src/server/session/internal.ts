@@ -3,6 +3,7 @@ import { Deferred } from '../../commands/local.ts';
 import { interruptedAt } from '../../replica/outcomes/interruption.ts';
 import type { Args } from '../../resp/args.ts';
 import { isError, NO_REPLY, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
+import { isOverduePop, OVERDUE_POP } from './overdue-pop.ts';
 import type { Receiver } from './receiver.ts';
 import { REPLY_FROM_ELSEWHERE } from './reply-state.ts';
 import type { PendingReply, Session } from './session.ts';
@@ -35,6 +36,7 @@ export class BlockReceiver implements Receiver {
       return reply;
     }
     if (this.#pending.isPatient && interruptedAt(reply) !== null) return this.#hangUp();
+    if (this.#isOverdue(reply)) this.#session.giveUp(OVERDUE_POP);
     // A client that only stopped sending may still read an element that was there at once. If
     // another node ran the command, this one cannot tell whether the client has died instead.
     const isLate = hasWaited || this.#pending.state === REPLY_FROM_ELSEWHERE;
@@ -46,6 +48,13 @@ export class BlockReceiver implements Receiver {
     this.#session.host.putBack(this.#pending, reply);
     if (this.#session.transport.kind !== 'socket') return NULL_ARRAY;
     return this.#hangUp();
+  }
+
+  #isOverdue(reply: Reply): boolean {
+    const { hidesOutages, host } = this.#session;
+    return (
+      hidesOutages && isOverduePop(this.#pending, reply, this.#pending.waitedUntil(host.now()))
+    );
   }
 
   /** No reply, as in Redis, and commands behind it do not run. */

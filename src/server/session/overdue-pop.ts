@@ -1,18 +1,32 @@
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
-import type { Args } from '../../resp/args.ts';
-import { isError } from '../../resp/reply.ts';
+import { Args } from '../../resp/args.ts';
+import { parseCommand } from '../../resp/command-parser.ts';
+import { ErrorReply, isError, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
+import { decoded } from './decoded.ts';
+
+/** Milliseconds beyond the timeout of a blocking pop for which its client is trusted to be still waiting. */
+const GRACE = 3000;
+
+export const OVERDUE_POP: ErrorReply = new ErrorReply(
+  'TIMEOUT an element has come long after the timeout of the pop, and is put back',
+);
 
 /**
- * Whether this is a blocking pop whose timeout is shorter than `waited` ms. After an outage its client may be
- * giving up at any moment, and an element that crossed the hang-up would be lost.
+ * Whether a blocking pop has got an element long after its timeout, as after an outage. Its client may be
+ * giving up at this moment, and a reply that crossed the hang-up would lose the element.
  */
 export function isOverduePop(
-  command: DataCommand | LocalCommand,
-  args: Args,
+  { command, sent }: { readonly command: DataCommand | LocalCommand; readonly sent: Buffer | null },
+  reply: Reply,
   waited: number,
 ): boolean {
+  if (waited <= GRACE || sent === null) return false;
   if (command.kind !== 'write' || command.blocking?.putBack === undefined) return false;
+  const args = new Args();
+  parseCommand(sent, 0, sent.length, args);
   const request = command.parse(args);
   const timeout = isError(request) ? 0 : command.blocking.timeout(request);
-  return timeout > 0 && waited > timeout;
+  if (timeout === 0 || waited <= timeout + GRACE) return false;
+  const taken = decoded(reply);
+  return taken !== null && taken !== NULL_ARRAY && !isError(taken);
 }

@@ -78,11 +78,12 @@ for (let seed = SEED; seed < SEED + ROUNDS; seed++) {
 
 for (const [role, delay] of [
   ['leader', 3000],
+  ['leader', 0],
   ['follower', 3000],
   ['follower', 0],
 ]) {
   t.test(
-    `a pop at a ${role}, ${delay} ms into an outage, takes nothing long after its timeout`,
+    `a pop at a ${role}, ${delay} ms into an outage, keeps nothing long after its timeout`,
     async (t) => {
       const { cluster, leader, followers, pass, connect } = group(SEED);
       const node = role === 'leader' ? leader : followers[0];
@@ -95,10 +96,10 @@ for (const [role, delay] of [
       patient.send('BLPOP', 'a', 30);
       pass(6000);
       for (const other of others) other.restart();
-      t.same(patient.next(), ['a', '1']);
-      pass(100);
+      const [, taken] = patient.next();
+      pass(200);
       t.same([overdue.isClosed, overdue.heard], [true, []]);
-      t.same(producer.call('LRANGE', 'a', 0, -1), ['2']);
+      t.same([taken, ...producer.call('LRANGE', 'a', 0, -1)].sort(), ['1', '2']);
     },
   );
 }

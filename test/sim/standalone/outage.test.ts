@@ -18,6 +18,7 @@ const REQUESTS = [
     [1, 1, 2, 'PONG'],
   ],
   [[['EVAL', "return redis.call('INCR', KEYS[1])", 1, 'script']], [1]],
+  [[['BLPOP', 'empty', 1]], [null]],
   [[['XREAD', 'BLOCK', 1000, 'STREAMS', 'empty', 0]], [null]],
   [
     [
