@@ -113,9 +113,8 @@ export function inherit(keyspace: Keyspace, ancestry: readonly Ancestor[]): void
  * The times at which this group, or one whose last slots it has taken, has found itself rolled back to before
  * a move. A copy that was made before any of them may have the only keys of that move.
  */
-export function missedMoves({ programs }: Keyspace): readonly number[] {
-  const text = programs.peek(MISSED_KEY);
-  return text === undefined ? [] : (JSON.parse(textOf(text as StringValue)) as number[]);
+export function missedMoves(keyspace: Keyspace): readonly number[] {
+  return listAt(keyspace, MISSED_KEY);
 }
 
 export function addMissedMoves(keyspace: Keyspace, times: readonly number[]): void {
@@ -142,9 +141,13 @@ function endAmong(list: readonly Ancestor[], id: string): number | null {
   return list.find(([other]) => other === id)?.[1] ?? null;
 }
 
-function ancestors({ programs }: Keyspace, key: string = ANCESTORS_KEY): readonly Ancestor[] {
+function ancestors(keyspace: Keyspace, key: string = ANCESTORS_KEY): readonly Ancestor[] {
+  return listAt(keyspace, key);
+}
+
+function listAt<T>({ programs }: Keyspace, key: string): readonly T[] {
   const text = programs.peek(key);
-  return text === undefined ? [] : (JSON.parse(textOf(text as StringValue)) as Ancestor[]);
+  return text === undefined ? [] : (JSON.parse(textOf(text as StringValue)) as T[]);
 }
 
 function allAncestors(keyspace: Keyspace): readonly Ancestor[] {
