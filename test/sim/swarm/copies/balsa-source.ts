@@ -77,7 +77,7 @@ export class BalsaSource extends Source {
     const losses = `${keys.losses} ${fleet.lostGroups.length}${restored.map((one) => one.clusterId)}`;
     if (losses === this.#losses) return;
     this.#losses = losses;
-    this.losses.push(now);
+    this.noteLoss();
     if (conditions.held(['load'], now)) this.replacedAt = now;
   }
 

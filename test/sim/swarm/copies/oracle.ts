@@ -54,13 +54,13 @@ export function judgeComplete(
   source.update();
   const present = source.present();
   // A later rollback to another volume can bring back what the source lacked at that time.
-  const lostAt = source.lostAt > time ? source.losses.findLast((at) => at <= time) : undefined;
+  const hadThen = (name: string): boolean =>
+    present.has(name) && !(source.lostAt > time && source.onceLacked.has(name));
   const missing = [...source.writes.values()].filter(
     (write) =>
       write.acknowledgedAt < time &&
-      write.acknowledgedAt >= (lostAt ?? 0) &&
       write.tags.some(
-        (tag) => present.has(tag + write.id) && !holds(contents, { id: write.id, tags: [tag] }),
+        (tag) => hadThen(tag + write.id) && !holds(contents, { id: write.id, tags: [tag] }),
       ),
   );
   if (missing.length > 0)

@@ -93,7 +93,7 @@ export class RedisSource extends Source {
     this.#data = new Dataset([this.#select]);
     this.#workload.era = `${this.#restarts}:`;
     this.#unconfirmed = [];
-    this.losses.push(this.run.now);
+    this.noteLoss();
     this.#record();
   }
 

@@ -29,8 +29,10 @@ export abstract class Source {
   /** By id. */
   readonly writes: Map<string, Write> = new Map();
   readonly copies: Copy[] = [];
-  /** When it lost data, or something happened that the manual says a copy takes for that. */
-  readonly losses: number[] = [];
+  /** When it last lost data, or something happened that the manual says a copy takes for that. */
+  lostAt: number = Number.NEGATIVE_INFINITY;
+  /** The acknowledged writes that it lacked at any of its losses, named as in {@link present}. */
+  readonly onceLacked: Set<string> = new Set();
   /** When it last replaced its data in a way that the manual lets a copy follow. */
   replacedAt: number = Number.NEGATIVE_INFINITY;
   readonly run: Run;
@@ -46,8 +48,12 @@ export abstract class Source {
   /** Whether the times in its stream are true ones. */
   abstract readonly tellsTime: boolean;
 
-  get lostAt(): number {
-    return this.losses.at(-1) ?? Number.NEGATIVE_INFINITY;
+  noteLoss(): void {
+    this.lostAt = this.run.now;
+    const present = this.present();
+    for (const { id, tags, acknowledgedAt } of this.writes.values())
+      for (const tag of tags)
+        if (acknowledgedAt <= this.lostAt && !present.has(tag + id)) this.onceLacked.add(tag + id);
   }
 
   /** Undefined: no server of it is ready. */

@@ -132,7 +132,7 @@ export const sourceLoss: Feature = {
     if (source === undefined) return false;
     await awaitCopied(source);
     const lost = (): void => {
-      source.losses.push(run.now);
+      source.noteLoss();
       perhapsUnseen(source, random);
     };
     const loss = { site, watch: source.watch, lost, meanwhile: () => awaitCopied(source) };
