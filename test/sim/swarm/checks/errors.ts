@@ -62,11 +62,14 @@ export function errorsIn(reply: Reply): string[] {
 
 function failuresOf(run: Run, result: Result, context: Context): string[] {
   const { isAnswered, error, reply, start, end } = result;
+  const allowed = end - start > LATE ? new Trial(run, result, context).allowedTime : LATE;
+  const isLate = end - start > allowed;
+  // A client's own timeout can pass while the command may still block, or wait for a failover.
+  if (error === 'timeout' && !isLate && allowed > LATE && Number.isFinite(allowed)) return [];
   if (!isAnswered) return error === 'client closed' ? [] : [`NO-REPLY ${error}`];
   // The error that aborted a transaction was judged when its command was queued.
   const errors = errorsIn(reply).filter((text) => text !== `${ABORTED} previous errors.`);
   if (errors.length > 0) return errors;
-  const isLate = end - start > LATE && end - start > new Trial(run, result, context).allowedTime;
   return isLate ? [`LATE reply after ${(end - start).toFixed(0)} ms`] : [];
 }
 

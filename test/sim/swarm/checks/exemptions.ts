@@ -22,6 +22,8 @@ const UNSERVED: RegExp = new RegExp(
 );
 /** Milliseconds for which a node waits for the leader of another group, whatever its hold time. */
 const LEAST_HOLD = 2900;
+const CHANGES_DEFINITIONS =
+  /^(ACL (SETUSER|DELUSER|LOAD|\w+ROLE)|(FUNCTION|SCRIPT) (LOAD|DELETE|FLUSH|RESTORE))$/i;
 const LOCKED = /^TRYAGAIN a slot is locked/;
 /** A write has taken effect, and this stands for its reply. */
 export const REPLY_LOST: RegExp =
@@ -60,7 +62,9 @@ export const EXEMPTIONS: readonly Exemption[] = [
     reason: 'A node that has started has waited for its log for all of `raft.election-hold`.',
     errors: /^(LOADING Raft module|NO-REPLY connection closed)/,
     applies: (trial) =>
-      trial.run.availability.lackedLevel(trial) && trial.end - trial.start >= trial.holdTime,
+      (!trial.isStandalone || 'raft.election-hold' in trial.node.settings) &&
+      trial.run.availability.lackedLevel(trial) &&
+      trial.end - trial.start >= trial.holdTime,
   },
   {
     name: 'no member',
@@ -111,8 +115,14 @@ export const EXEMPTIONS: readonly Exemption[] = [
     errors: /^(LATE|NO-REPLY timeout)/,
     applies: (trial) =>
       trial.run.fleet.groups.length > 1 &&
-      trial.end - trial.start <=
-        trial.allowedTime + trial.run.availability.delayedTime(trial.needed.groups, trial),
+      trial.isExplainedBy(trial.run.availability.delayedTime(trial.needed.groups, trial)),
+  },
+  {
+    name: 'line for locks over slow links',
+    reason:
+      'Writes across groups to one slot run one after the other, in up to two round trips each (docs/one-keyspace.md).',
+    errors: /^(LATE|NO-REPLY timeout)/,
+    applies: (trial) => trial.isExplainedBy(trial.run.needs.locks.lineTime(trial)),
   },
   {
     name: 'definition for a group out of reach',
@@ -120,18 +130,20 @@ export const EXEMPTIONS: readonly Exemption[] = [
       'A change of users, functions or scripts waits four election timeouts for it (docs/sharding-reference.md).',
     errors: /^LATE/,
     applies: (trial) =>
-      trial.commands.some(([name]) => /^(ACL|FUNCTION|SCRIPT)$/i.test(name)) &&
-      (trial.run.availability.wereLeadersApart(trial) || trial.held('shortage')) &&
+      trial.commands.some(([name, what]) => CHANGES_DEFINITIONS.test(`${name} ${what}`)) &&
+      trial.run.fleet.groups.length > 1 &&
+      (trial.run.availability.wereLeadersApart(trial) || trial.run.needs.wasAnyGroupShort(trial)) &&
       trial.end - trial.start <= trial.allowedTime + 4 * trial.electionTimeout,
   },
   {
     name: 'write at a full log',
     reason: 'A write waits while a member that its group needs is busy making room in a full log.',
     errors: /^(LATE|NO-REPLY timeout)/,
-    applies: (trial) =>
-      trial.needsLog &&
-      trial.end <=
-        trial.run.needs.elapsedWithRoom(trial.needed.groups, trial.start, trial.allowedTime),
+    applies: (trial) => {
+      const { run, needed, start, allowedTime } = trial;
+      const dueAt = run.needs.elapsedWithRoom(needed.groups, start, allowedTime);
+      return trial.needsLog && trial.isExplainedBy(dueAt - start - allowedTime);
+    },
   },
   {
     name: 'subscriber disconnected',
@@ -271,11 +283,9 @@ export const EXEMPTIONS: readonly Exemption[] = [
     reason:
       'A follower gets at most `raft.append-req-max-count` appends of `raft.append-req-max-size` in a round trip.',
     errors: /^(LATE|NO-REPLY timeout)/,
-    applies: (trial) => {
-      const throttled = trial.run.availability.throttledTime(trial.needed.groups, trial);
-      const isExplained = trial.end - trial.start <= trial.allowedTime + throttled;
-      return trial.needsLog && throttled > 0 && isExplained;
-    },
+    applies: (trial) =>
+      trial.needsLog &&
+      trial.isExplainedBy(trial.run.availability.throttledTime(trial.needed.groups, trial)),
   },
 
   // Limits.
@@ -336,7 +346,8 @@ export const EXEMPTIONS: readonly Exemption[] = [
     reason: 'Writes stop while the next snapshot fails or would not fit.',
     errors: new RegExp(`^${SNAPSHOTS_FAIL.text.slice(0, 40)}|^${DISK_LOW.text}`),
     applies: (trial) =>
-      trial.held('shortage') && (trial.needed.lacksRoom || asksFormerHolder(trial.node)),
+      trial.held('shortage') &&
+      (trial.needed.lacksRoom || asksFormerHolder(trial.node, trial.needed)),
   },
   {
     name: 'full disk',

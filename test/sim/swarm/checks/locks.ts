@@ -21,6 +21,10 @@ export class Locks {
   readonly #askedAt: Map<string, number> = new Map();
   readonly #seenAt: Map<string, number> = new Map();
   readonly #inDoubt: Set<string> = new Set();
+  /** How long the longest line for locks would take, at each poll over slow links. */
+  readonly #lines: { readonly at: number; readonly milliseconds: number }[] = [];
+  /** The longest round trip between two nodes, while all links are slow. */
+  roundTrip = 0;
 
   constructor(run: Run) {
     this.#run = run;
@@ -76,7 +80,17 @@ export class Locks {
       if (2 * length > voters.length) this.#stoppedAt.delete(id);
       else if (!this.#stoppedAt.has(id)) this.#stoppedAt.set(id, now);
     }
+    if (this.roundTrip > 0) {
+      const lengths = fleet.groups.map(({ leader }) => leader?.server?.groups.locks.count ?? 0);
+      this.#lines.push({ at: now, milliseconds: 2 * this.roundTrip * Math.max(0, ...lengths) });
+    }
     return fleet.groups.flatMap((group) => this.#inDoubtAt(group));
+  }
+
+  /** Milliseconds that the longest line between these times needs, at two round trips for each waiter. */
+  lineTime({ start, end }: { readonly start: number; readonly end: number }): number {
+    const lines = this.#lines.filter(({ at }) => at >= start && at <= end);
+    return lines.reduce((longest, { milliseconds }) => Math.max(longest, milliseconds), 0);
   }
 
   /** A lock stays in doubt until it ends, because its group needs some time to ask again. */

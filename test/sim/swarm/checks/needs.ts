@@ -21,6 +21,7 @@ const OF_NODE =
 const OF_GROUP = /^(CLUSTER (\w+KEYSINSLOT|GETSLOTMIGRATIONS|MYSHARDID)|COMMANDLOG)/;
 const NOTHING: Needed = {
   groups: [],
+  slots: [],
   spansGroups: false,
   isForAllSlots: false,
   lacksHolder: false,
@@ -35,6 +36,7 @@ const NEARLY_FULL = 0.7;
 /** What some commands cannot be answered without. */
 export interface Needed {
   readonly groups: readonly Group[];
+  readonly slots: readonly number[];
   /** Their slots were in several groups. */
   readonly spansGroups: boolean;
   /** One of them names no key. */
@@ -123,6 +125,13 @@ export class Needs {
     );
   }
 
+  wasAnyGroupShort({ start, end }: { readonly start: number; readonly end: number }): boolean {
+    const names = [...this.#groups].map(({ clusterId }) => `${clusterId} short`);
+    return (
+      this.#run.conditions.held(['shortage'], start, end) && this.#periods.held(names, start, end)
+    );
+  }
+
   of(commands: readonly Words[], { node, start, end, isStandalone }: Result): Needed {
     if (
       !isStandalone &&
@@ -152,7 +161,8 @@ export class Needs {
     // On the main port, a script that declares no key may use any slot of its node's group.
     const isForGroup = !isStandalone && isKeyless;
     const isInDoubt = ofSlots('locked') || (isForGroup && held(`${node.group?.clusterId} locked`));
-    return { groups, spansGroups, isForAllSlots, lacksHolder, isInDoubt, lacksRoom };
+    const used = isForAllSlots ? SLOTS : (slots as number[]);
+    return { groups, slots: used, spansGroups, isForAllSlots, lacksHolder, isInDoubt, lacksRoom };
   }
 
   #slotsOf(words: Words): (number | 'all')[] {
@@ -222,10 +232,10 @@ export function hasShortage(space: LogSpace): boolean {
 }
 
 /** It has yet to learn that slots have left its own group, which has no room. */
-export function asksFormerHolder({ replica, group }: Node): boolean {
+export function asksFormerHolder({ replica, group }: Node, { slots }: Needed): boolean {
   const hasLeft = (slot: number): boolean =>
     replica?.keyspace.slots?.serves(slot) === true && group.slots?.serves(slot) === false;
-  return SLOTS.some(hasLeft) && group.members.some(({ space }) => hasShortage(space));
+  return slots.some(hasLeft) && group.members.some(({ space }) => hasShortage(space));
 }
 
 export function isNearlyFull({ replica, server }: Node): boolean {

@@ -106,6 +106,12 @@ export class Trial {
     );
   }
 
+  /** Whether it is late, but by no more than a known wait of so many milliseconds. */
+  isExplainedBy(wait: number): boolean {
+    const excess = this.end - this.start - this.allowedTime;
+    return excess > 0 && excess <= wait;
+  }
+
   held(...conditions: Condition[]): boolean {
     return this.run.conditions.held(conditions, this.start, this.end);
   }

@@ -6,7 +6,7 @@ const MAX_DELAY = 70;
 
 const newSlowdowns = (): { running: number } => ({ running: 0 });
 
-/** All nodes are far apart, each pair by its own distance. That excuses no error. */
+/** All nodes are far apart, each pair by its own distance. That excuses only a long line for locks. */
 export const slowLinks: Feature = {
   name: 'slow-links',
   isBackground: true,
@@ -29,8 +29,12 @@ export const slowLinks: Feature = {
     run.say(`all links take up to ${longest} ms longer`);
     setAll(() => longest * (0.3 + 0.7 * random.float()));
     slowdowns.running++;
+    run.needs.locks.roundTrip = 2 * longest;
     await run.conditions.during('lag', () => run.hold(8000));
-    if (--slowdowns.running === 0) setAll(() => 0);
+    if (--slowdowns.running === 0) {
+      setAll(() => 0);
+      run.needs.locks.roundTrip = 0;
+    }
     return run.fleet.nodes.length > 1;
   },
 };
