@@ -104,7 +104,8 @@ export class TaskMaker {
       pending.receiver = internal.receiver?.() ?? null;
     } else if (waits) {
       pending.isPatient = true;
-      pending.arrivedAt = heldSince(session) ?? this.#host.now();
+      pending.resumedAt = this.#host.now();
+      pending.arrivedAt = heldSince(session) ?? pending.resumedAt;
       if (this.#host.settings.enableAdvanceTime) pending.timeOffset = this.#host.time.target;
       pending.receiver = new BlockReceiver(session, pending);
       pending.sent = encodeArgs(args);

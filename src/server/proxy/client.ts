@@ -203,6 +203,7 @@ export class ProxyClient implements LinkEvents {
       }
       this.#takeOut(command);
       command.sentAt = this.#host.now();
+      command.pending.resumedAt = command.sentAt;
       this.#go(command, next);
     }
     if (queue.sent > 0) return;
@@ -364,6 +365,7 @@ export class ProxyClient implements LinkEvents {
     this.#settle(command);
     if (verdict === 'answer') {
       this.stats.recovered++;
+      pending.resumedAt = this.#host.now();
       if (link.isToOwnGroup) this.leaderApplied = Math.max(this.leaderApplied, link.applied);
       this.#answer(link, command, command.reply);
     } else if (verdict === 'resend') {

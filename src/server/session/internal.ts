@@ -36,7 +36,8 @@ export class BlockReceiver implements Receiver {
       return reply;
     }
     if (this.#pending.isPatient && interruptedAt(reply) !== null) return this.#hangUp();
-    if (this.#isOverdue(reply)) this.#session.giveUp(OVERDUE_POP);
+    if (this.#session.hidesOutages && isOverduePop(this.#pending, reply))
+      this.#session.giveUp(OVERDUE_POP);
     // A client that only stopped sending may still read an element that was there at once. If
     // another node ran the command, this one cannot tell whether the client has died instead.
     const isLate = hasWaited || this.#pending.state === REPLY_FROM_ELSEWHERE;
@@ -48,13 +49,6 @@ export class BlockReceiver implements Receiver {
     this.#session.host.putBack(this.#pending, reply);
     if (this.#session.transport.kind !== 'socket') return NULL_ARRAY;
     return this.#hangUp();
-  }
-
-  #isOverdue(reply: Reply): boolean {
-    const { hidesOutages, host } = this.#session;
-    return (
-      hidesOutages && isOverduePop(this.#pending, reply, this.#pending.waitedUntil(host.now()))
-    );
   }
 
   /** No reply, as in Redis, and commands behind it do not run. */

@@ -1,8 +1,8 @@
-import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
 import { ErrorReply, isError, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
 import { decoded } from './decoded.ts';
+import type { PendingReply } from './session.ts';
 
 /** Milliseconds beyond the timeout of a blocking pop for which its client is trusted to be still waiting. */
 const GRACE = 3000;
@@ -12,14 +12,13 @@ export const OVERDUE_POP: ErrorReply = new ErrorReply(
 );
 
 /**
- * Whether a blocking pop has got an element long after its timeout, as after an outage. Its client may be
- * giving up at this moment, and a reply that crossed the hang-up would lose the element.
+ * Whether an outage has held a blocking pop far beyond its timeout, and it has then got an element. Its
+ * client may be giving up at this moment, and a reply that crossed the hang-up would lose the element.
+ * A pop that is merely slow does not count, since it would be as slow again.
  */
-export function isOverduePop(
-  { command, sent }: { readonly command: DataCommand | LocalCommand; readonly sent: Buffer | null },
-  reply: Reply,
-  waited: number,
-): boolean {
+export function isOverduePop(pending: PendingReply, reply: Reply): boolean {
+  const { command, sent } = pending;
+  const waited = pending.resumedAt - pending.arrivedAt;
   if (waited <= GRACE || sent === null) return false;
   if (command.kind !== 'write' || command.blocking?.putBack === undefined) return false;
   const args = new Args();

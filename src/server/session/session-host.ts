@@ -21,8 +21,6 @@ export interface HostOf<Session, PendingReply> {
   countError(reply: Reply): void;
   /** Undoes a command that took an element for a client that can no longer get it. */
   putBack(pending: PendingReply, reply: Reply): void;
-  /** Milliseconds by the monotonic clock. */
-  now(): number;
   complain(text: string): void;
   later(callback: () => void): void;
   /** Added to the id of a session to make it unique in the cluster. */

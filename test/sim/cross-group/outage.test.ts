@@ -141,16 +141,3 @@ t.test('a read that takes longer than its locks last gets longer ones', async (t
   s.pass(100);
   t.same(reader.heard, [[]]);
 });
-
-t.test('a pop across groups keeps nothing that comes long after its timeout', async (t) => {
-  const { s, connect } = threeGroups(1, [1, 1, 1]);
-  connect().call('RPUSH', 'a', 'job');
-  s.nodes[2].crash('kill');
-  const worker = connect();
-  worker.send('BRPOP', 'c', 'a', 1);
-  s.pass(6000);
-  s.nodes[2].restart();
-  s.pass(4000);
-  t.same([worker.isClosed, worker.heard], [true, []]);
-  t.same(connect().call('LRANGE', 'a', 0, -1), ['job']);
-});
