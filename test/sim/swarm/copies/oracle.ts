@@ -81,7 +81,9 @@ export function judgeHalt(source: Source, name: string, had: Contents | null, wh
 /** At most as many copies are counted for a write as have stored it. */
 export function judgeCount(source: Source, write: Write, counted: number): void {
   source.run.count('counts of copies judged');
-  if (counted <= 0) return;
+  source.update();
+  // A copy of the dataset that has replaced the write is beyond it, as one is after a FLUSHALL.
+  if (counted <= 0 || source.replacedAt >= write.start) return;
   const stored = source.copies.filter((copy) => copy.hasStored(write)).length;
   if (stored < counted)
     source.run.fail(

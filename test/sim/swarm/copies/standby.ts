@@ -66,9 +66,10 @@ export class Standby implements Copy {
   hasStored({ id, tags }: Write): boolean {
     this.watch.update();
     const isStored = (tag: string): boolean => this.#stored.has(tag + id);
+    const { groups, lostGroups } = this.site.run.fleet;
+    const views = [...groups, ...lostGroups].map((group) => this.watch.of(group));
     return (
-      tags.some(isStored) ||
-      this.#views.some((view) => view?.isLocked && view.phase === 'following')
+      tags.some(isStored) || views.some((view) => view?.isLocked && view.phase === 'following')
     );
   }
 
