@@ -172,16 +172,19 @@ t.test('WAIT counts a standby once it has the write, at any node and for any gro
   }
 });
 
-t.test('another node stands in for one that has frozen', async (t) => {
-  const sites = new Sites(SEED, [3, 1], [1]);
-  const frozen = sites.source.nodes[1];
-  sites.follow(0, frozen.address);
-  sites.source.pass(2000);
-  frozen.machine.pause(100_000);
-  sites.write(['MSET', 'a', 1, 'b', 2]);
-  sites.source.pass(13_000);
-  t.same(sites.connect(sites.standby).call('MGET', 'a', 'b'), ['1', '2']);
-});
+for (const port of [6379, 6400]) {
+  t.test(`another node stands in for one that has frozen, named with port ${port}`, async (t) => {
+    const sites = new Sites(SEED, [3, 1], [1]);
+    const [frozen] = sites.source.nodes;
+    sites.follow(0, { ...frozen.address, port });
+    sites.source.pass(2000);
+    frozen.machine.pause(100_000);
+    sites.source.pass(4000);
+    new PlainClient(sites.simulation, sites.source.nodes[1]).call('MSET', 'a', 1, 'b', 2);
+    sites.source.pass(9000);
+    t.same(sites.connect(sites.standby).call('MGET', 'a', 'b'), ['1', '2']);
+  });
+}
 
 t.test('a REPLICAOF for each pair of groups makes one standby', async (t) => {
   const sites = new Sites(SEED, [1, 1], [1, 1]);

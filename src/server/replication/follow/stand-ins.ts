@@ -23,10 +23,11 @@ export function silenceLimit({ coverage, members = [] }: FollowState): number {
     : Number.POSITIVE_INFINITY;
 }
 
-/** Where the source is looked for, in turn. */
+/** Where the source is looked for, in turn. A member on the named host may be the same node, so it is last. */
 export function addressesOf(state: FollowState): readonly Address[] {
   const others = (state.members ?? []).filter((member) => member !== sourceName(state));
-  return [state, ...parsed(others)];
+  const rank = ({ host }: Address): number => Number(host === state.host);
+  return [state, ...parsed(others).sort((a, b) => rank(a) - rank(b))];
 }
 
 interface Contact {
