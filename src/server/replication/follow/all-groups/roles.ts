@@ -113,8 +113,11 @@ function whyNoPromotion(groups: ReadonlyMap<string, GroupFacts>, isForced: boole
     if (state === null) continue;
     if (state.head === undefined && areSeveral)
       return `group ${group} follows ${sourceName(state)} on its own. Send REPLICAOF NO ONE to its main port first`;
-    const why = state.halt ?? (isLoading ? 'the dataset is only partly loaded' : null);
-    if (why !== null && !isForced) return `group ${group} has no whole copy: ${why}. ${FORCE_HINT}`;
+    if (isForced) continue;
+    if (state.halt !== null)
+      return `following ${sourceName(state)} has halted: ${state.halt}. ${FORCE_HINT}`;
+    if (isLoading)
+      return `group ${group} has no whole copy: the dataset is only partly loaded. ${FORCE_HINT}`;
   }
   const states = [...groups.values()].map(({ state }) => state);
   const agree = !areSeveral || states.every((state) => state === null) || areInStep(states);
