@@ -12,6 +12,7 @@ import {
   nextVersion,
   partnerOf,
   rulesConflict,
+  showsMissedMove,
   withSenderFirst,
 } from '../../slots/directory.ts';
 import { formatRanges } from '../../slots/ranges.ts';
@@ -29,6 +30,10 @@ import { type LeaderReport, type NewsMessage, newsText, readNews } from './messa
 import { LEADER_CHANGED } from './own-proposal.ts';
 import { guestNodes, ownNodes } from './own-record.ts';
 import type { SlotStore } from './slot-store.ts';
+
+const MISSED_MOVE: string =
+  'This group has been rolled back to before a slot move, and lacks the keys that it got then. ' +
+  'Put its newer files back, or restore those keys from a backup or a standby';
 
 /** Least milliseconds between two calls of a group that may have lost its files. */
 const RECALL_INTERVAL = 500;
@@ -295,7 +300,10 @@ export class Gossip {
   #mergeIn({ ranges, groups }: News, done: Done): void {
     const news = { ranges, groups };
     const { view, decides } = this.#store;
-    if (view !== null && decides) this.#noteDispute(view.state, news);
+    if (view !== null && decides) {
+      this.#noteDispute(view.state, news);
+      if (showsMissedMove(view.state, news)) this.#host.logger.warning(MISSED_MOVE);
+    }
     if (view === null || !decides) done(LEADER_CHANGED);
     else if (newsText(this.#store.merged(view.state, news)) === newsText(view.state)) done(OK);
     else this.#store.change({ kind: 'news', news }, done);

@@ -26,7 +26,8 @@ function whileAway(sizes, change, prepare = () => {}) {
   source.pass(30_000);
   standby.nodes[0].restart();
   source.pass(12_000);
-  return { state: sites.info().source_state, before, after: contentOfAll(standby) };
+  const hasWarned = sites.lines.some((line) => line.includes('to before a slot move'));
+  return { state: sites.info().source_state, before, after: contentOfAll(standby), hasWarned };
 }
 
 function passOn({ sites, move }, from, slots) {
@@ -120,10 +121,10 @@ for (const [sizes, slots] of [
   [[1, 1], UPPER],
 ]) {
   t.test(`a standby follows after slots ${slots} have passed through two groups`, async (t) => {
-    const { state, before, after } = whileAway(sizes, (away) =>
+    const { state, before, after, hasWarned } = whileAway(sizes, (away) =>
       passOn(away, sizes.length - 1, slots),
     );
-    t.same([state, after], ['following', before]);
+    t.same([state, after, hasWarned], ['following', before, false]);
   });
 }
 
@@ -172,4 +173,8 @@ t.test('an accepted loss stays so when its group is drained and filled again', a
     },
   );
   t.same([state, after], ['following', before]);
+});
+
+t.test('a group that has missed a move says so', async (t) => {
+  t.ok(whileAway([1, 1], rollBackNewGroup).hasWarned);
 });

@@ -44,11 +44,17 @@ export function contentOfAll({ groups }) {
 
 /** A source, and a standby that has yet to follow it. */
 export class Sites {
+  /** What all nodes have logged. */
+  lines = [];
   transfers = 0;
   isBanking = false;
 
   constructor(seed, sourceSizes, standbySizes, options = [], standbyOptions = options) {
-    this.simulation = new Simulation({ seed, log: process.env['LOG'] ? console.log : undefined });
+    const log = (...line): void => {
+      this.lines.push(line.join(' '));
+      if (process.env['LOG']) console.log(...line);
+    };
+    this.simulation = new Simulation({ seed, log });
     this.random = new Prng(seed, 1);
     this.source = site(this.simulation, sourceSizes, 0, options);
     this.standby = site(this.simulation, standbySizes, 100, standbyOptions);
