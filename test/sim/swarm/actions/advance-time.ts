@@ -64,7 +64,9 @@ export const advanceTime: Feature = {
   check(run) {
     for (const { name, replica } of run.fleet.groups.flatMap(({ leader }) => leader ?? [])) {
       const { keyspace, clock } = replica;
-      if (keyspace.timeOffset !== totalOf(run) || clock.lead > MAX_LEAD)
+      // Another group's clock that is ahead pulls this one's time along (docs/one-keyspace.md).
+      const isAhead = run.scenario.clocks === 'right' && clock.lead > MAX_LEAD;
+      if (keyspace.timeOffset !== totalOf(run) || isAhead)
         run.fail(
           'ttl',
           `${name} has advanced by ${keyspace.timeOffset} + ${clock.lead} ms, not by ${totalOf(run)}`,
