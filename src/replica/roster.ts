@@ -142,8 +142,14 @@ export class Roster {
       const refusal = this.#locate(member, { host, port });
       if (refusal !== null) return refusal;
       this.#provisional.set(id, { id, host, port, voting: false });
-    } else if (this.#unlisted.size < MAX_UNLISTED) {
-      this.#unlisted.set(id, { id, host, port, voting: false });
+    } else {
+      // Its removal may yet be truncated, and it would then be a member at this address.
+      const isLeaving = findMember(this.#raft.committedConfiguration, id) !== undefined;
+      const link = this.#peers.link(id);
+      if (isLeaving && link?.connected === true && !isSame(link.address, hello))
+        return answersAt(id, link.address);
+      if (this.#unlisted.size < MAX_UNLISTED)
+        this.#unlisted.set(id, { id, host, port, voting: false });
     }
     this.#linked = null;
     this.follow();
@@ -154,10 +160,7 @@ export class Roster {
   #locate(member: Member, at: Address): string | null {
     const known = this.#located(member);
     if (isSame(known, at)) return null;
-    if (this.#peers.link(member.id)?.connected === true) {
-      const where = `${known.host}:${known.port}`;
-      return `node ${member.id} answers at ${where}: are these files a copy of its own?`;
-    }
+    if (this.#peers.link(member.id)?.connected === true) return answersAt(member.id, known);
     this.moves(member.id, at);
     this.#greeted.add(member.id);
     this.tellPlaces();
@@ -248,4 +251,8 @@ type Place = [number, string, number];
 
 function isSame(one: Address, other: Address): boolean {
   return one.host === other.host && one.port === other.port;
+}
+
+function answersAt(id: NodeId, { host, port }: Address): string {
+  return `node ${id} answers at ${host}:${port}: are these files a copy of its own?`;
 }

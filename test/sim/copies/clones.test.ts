@@ -200,3 +200,22 @@ t.test('unless it has the vote of a witness', async (t) => {
   s.pass(200);
   t.match(s.call(copy, 'GET', 'k'), REFUSED);
 });
+
+t.test('a copy does not take the link of a member whose removal is not committed', async (t) => {
+  const s = twoGroups(1, [3, 1]);
+  const leader = s.leader(0);
+  const [leaving, dead] = s.groups[0].nodes.filter((node) => node !== leader);
+  const [copy] = clone(s, [leaving]);
+  const id = leaving.server.node.replica.self;
+  dead.crash('kill');
+  s.client(leader).send(['RAFT.NODE', 'REMOVE', `${id}`, 'FORCE'], () => {});
+  s.simulation.network.cut(copy.machine.name, leaving.machine.name);
+  boot([copy]);
+  const hosts = new Set();
+  for (let i = 0; i < 300; i++) {
+    s.pass(50);
+    hosts.add(leader.server.node.replica.peers.link(id).address.host);
+  }
+  t.ok(copy.server.node.member, 'the copy has started');
+  t.same([...hosts], [leaving.address.host]);
+});
