@@ -23,7 +23,7 @@ export function silenceLimit({ coverage, members = [] }: FollowState): number {
     : Number.POSITIVE_INFINITY;
 }
 
-/** Where the source is looked for, in turn. A member on the named host may be the same node, so it is last. */
+/** Where the source is looked for, in turn. A member on the named host may be that node, so it is last. */
 export function addressesOf(state: FollowState): readonly Address[] {
   const others = (state.members ?? []).filter((member) => member !== sourceName(state));
   const rank = ({ host }: Address): number => Number(host === state.host);
