@@ -283,9 +283,11 @@ export const EXEMPTIONS: readonly Exemption[] = [
     reason:
       'A follower gets at most `raft.append-req-max-count` appends of `raft.append-req-max-size` in a round trip.',
     errors: /^(LATE|NO-REPLY timeout)/,
-    applies: (trial) =>
-      trial.needsLog &&
-      trial.isExplainedBy(trial.run.availability.throttledTime(trial.needed.groups, trial)),
+    applies: (trial) => {
+      const { groups, deciders } = trial.needed;
+      const awaited = trial.needsLog ? [...groups, ...deciders] : deciders;
+      return trial.isExplainedBy(trial.run.availability.throttledTime(awaited, trial));
+    },
   },
 
   // Limits.

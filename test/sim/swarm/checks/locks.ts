@@ -10,6 +10,10 @@ const OLD = 1000;
 /** Milliseconds after which a leader without a majority has stepped down, and answers no ping. */
 const STEPPED_DOWN = 2500;
 
+export function locksOf({ leader }: Group): Lock[] {
+  return [...(leader?.replica?.keyspace.crossGroup.ledger.locks.values() ?? [])];
+}
+
 /** Tells the locks that no design could end from those that should not be there. */
 export class Locks {
   readonly #run: Run;
@@ -94,11 +98,12 @@ export class Locks {
   }
 
   /** A lock stays in doubt until it ends, because its group needs some time to ask again. */
-  #inDoubtAt({ leader }: Group): Lock[] {
+  #inDoubtAt(group: Group): Lock[] {
     const { availability, fleet, now } = this.#run;
-    const locks = [...(leader?.replica?.keyspace.crossGroup.ledger.locks.values() ?? [])];
+    const { leader } = group;
+    const locks = locksOf(group);
     for (const { id, home, isRead } of locks) {
-      const decider = fleet.groups.find((group) => group.id === home);
+      const decider = fleet.groups.find((one) => one.id === home);
       if (!this.#seenAt.has(id)) this.#seenAt.set(id, now);
       const isOld = now > this.#seenAt.get(id) + OLD;
       const isInReach =

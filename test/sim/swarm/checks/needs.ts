@@ -2,6 +2,7 @@ import { EMPTY_BYTES } from '../../../../src/keyspace/state.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import type { LogSpace } from '../../../../src/replica/space/log-space.ts';
 import { SNAPSHOTS_FAIL } from '../../../../src/replica/space/verdict.ts';
+import type { Lock } from '../../../../src/slots/commit/ledger.ts';
 import { awaitsIntroduction } from '../../../../src/slots/directory.ts';
 import { rangeAt } from '../../../../src/slots/ranges.ts';
 import { SCRIPTS } from '../clients/family-scripts.ts';
@@ -10,7 +11,7 @@ import type { Group, Node } from '../fleet.ts';
 import { slotOf, spreadPrefix, TAGS } from '../keys.ts';
 import { Periods } from '../periods.ts';
 import type { Run } from '../run.ts';
-import { Locks } from './locks.ts';
+import { Locks, locksOf } from './locks.ts';
 
 const SLOTS: readonly number[] = TAGS.map(slotOf);
 const OF_CONNECTION = /^(PING|AUTH|HELLO|SELECT|READONLY|MULTI|EXEC|DISCARD|UNWATCH)$/i;
@@ -21,6 +22,7 @@ const OF_NODE =
 const OF_GROUP = /^(CLUSTER (\w+KEYSINSLOT|GETSLOTMIGRATIONS|MYSHARDID)|COMMANDLOG)/;
 const NOTHING: Needed = {
   groups: [],
+  deciders: [],
   slots: [],
   spansGroups: false,
   isForAllSlots: false,
@@ -36,6 +38,8 @@ const NEARLY_FULL = 0.7;
 /** What some commands cannot be answered without. */
 export interface Needed {
   readonly groups: readonly Group[];
+  /** The groups that had to decide a transaction which had locked one of their slots. */
+  readonly deciders: readonly Group[];
   readonly slots: readonly number[];
   /** Their slots were in several groups. */
   readonly spansGroups: boolean;
@@ -94,13 +98,14 @@ export class Needs {
     this.#periods.observe('all locked', locks.length > 0);
     for (const slot of SLOTS) {
       const ids = groups.flatMap((group) => partiesTo(group, slot));
-      for (const { id, clusterId } of this.#groups)
+      const covers = ({ slots }: Lock): boolean => slots === 'all' || slots.includes(slot);
+      const homes = groups.flatMap(locksOf).flatMap((lock) => (covers(lock) ? [lock.home] : []));
+      for (const { id, clusterId } of this.#groups) {
         this.#periods.observe(`${slot} ${clusterId}`, ids.includes(id));
+        this.#periods.observe(`${slot} decided by ${clusterId}`, homes.includes(id));
+      }
       this.#periods.observe(`${slot} unserved`, !groups.some((group) => group.serves(slot)));
-      this.#periods.observe(
-        `${slot} locked`,
-        locks.some(({ slots }) => slots === 'all' || slots.includes(slot)),
-      );
+      this.#periods.observe(`${slot} locked`, locks.some(covers));
     }
     for (const group of groups) {
       const own = group.leader?.replica?.keyspace.crossGroup.ledger.locks;
@@ -162,7 +167,19 @@ export class Needs {
     const isForGroup = !isStandalone && isKeyless;
     const isInDoubt = ofSlots('locked') || (isForGroup && held(`${node.group?.clusterId} locked`));
     const used = isForAllSlots ? SLOTS : (slots as number[]);
-    return { groups, slots: used, spansGroups, isForAllSlots, lacksHolder, isInDoubt, lacksRoom };
+    const deciders = [...this.#groups].filter(({ clusterId }) =>
+      ofSlots(`decided by ${clusterId}`),
+    );
+    return {
+      groups,
+      deciders,
+      slots: used,
+      spansGroups,
+      isForAllSlots,
+      lacksHolder,
+      isInDoubt,
+      lacksRoom,
+    };
   }
 
   #slotsOf(words: Words): (number | 'all')[] {

@@ -12,8 +12,10 @@ import { repeat } from './pace.ts';
 
 /** No other client uses it. */
 const DATABASE = 14;
-/** Milliseconds. More than the port lets a request run. */
+/** Milliseconds. As long as the port lets a request run. */
 const TIMEOUT = 12_000;
+/** The port's own thread says this for a node that has not answered in that time. */
+const NO_ANSWER = /^The node is busy: no answer/;
 const MAX_KEYS = 8;
 /** Answers about the data, which the caller judges. */
 const ABOUT_DATA = /^(Nothing was changed|The key does not exist)/;
@@ -32,7 +34,8 @@ async function post(run: Run, node: Node, route: string, parameters: object) {
   if (response?.status === 200 || ABOUT_DATA.test(value?.error)) return value;
   const error = value?.error ?? 'no response';
   const sent = { words: [route, body], node, start, end: run.now, isStandalone: true };
-  const outcome = { error, reply: new ErrorReply(error), isAnswered: response !== null };
+  const isAnswered = response !== null && !NO_ANSWER.test(error);
+  const outcome = { error, reply: new ErrorReply(error), isAnswered };
   judge(
     run,
     { ...sent, ...outcome },
