@@ -141,8 +141,10 @@ export function runFollowStep(
 }
 
 /** Groups share their functions, so one of several must not drop what the others' sources have sent. */
-function ownsFunctions({ keyspace: { slots } }: RunContext, head: string | undefined): boolean {
-  return slots === null || slots.state.groups.length <= 1 || slots.state.self === head;
+function ownsFunctions({ keyspace }: RunContext, head: string | undefined): boolean {
+  const { slots, level } = keyspace;
+  if (slots === null || slots.state.groups.length <= 1 || slots.state.self === head) return true;
+  return level >= FIFTH_LEVEL && slots.servesAll;
 }
 
 function dropCopy(context: RunContext, head: string | undefined): void {

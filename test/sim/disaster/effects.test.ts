@@ -133,3 +133,22 @@ t.test(
     t.same(contentOf(replica.keyspace), own, 'a replica of the target has started over');
   },
 );
+
+t.test("a standby whose other group has no slots takes a new copy's functions", async (t) => {
+  const sites = new Sites(SEED, [1], [1, 1]);
+  const load = (name) => [
+    'FUNCTION',
+    'LOAD',
+    `#!lua name=${name}\nredis.register_function('${name}', function() end)`,
+  ];
+  sites.standby.move(1, 0, '8192-16383');
+  sites.write(FILL, load('deleted'));
+  sites.follow();
+  t.same(...sites.compared());
+  for (const step of [['BEGIN', 'x', 'REPLACE'], ['ABORT']])
+    sites.source.must(sites.source.nodes[0], 'RAFT.LOAD', ...step);
+  sites.write(['FUNCTION', 'DELETE', 'deleted'], load('added'));
+  sites.source.pass(5000);
+  const libraries = sites.connect(sites.standby).call('FUNCTION', 'LIST');
+  t.same([libraries.map(([, name]) => name), sites.info().source_sync_full], [['added'], '2']);
+});
