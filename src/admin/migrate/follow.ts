@@ -9,6 +9,7 @@ import { LOGIN_HELP, LOGIN_OPTIONS, type Login, loginOf } from '../login.ts';
 import { noWords, type Options, readOptions, required } from '../options.ts';
 import { type AdminCommand, AdminError, type AdminTools, UsageError } from '../tools.ts';
 import { Archive } from './archive/archive.ts';
+import { makeArchiveFolder } from './archive/bases.ts';
 import { parsePosition, positionText, type Sink } from './feed/changes.ts';
 import { Broken, FeedLink } from './feed/feed-link.ts';
 import { Printer } from './feed/printer.ts';
@@ -84,7 +85,7 @@ function printerOf(tools: AdminTools, { values }: Options): Sink {
 async function archiveOf(tools: AdminTools, options: Options): Promise<Sink> {
   if (options.values.has('after')) throw new UsageError('--after and --archive exclude each other');
   const folder = required(options, 'archive', 'DIR');
-  tools.world.files.makeDirectory(folder);
+  makeArchiveFolder(tools.world.files, folder);
   await holdFolder(`${folder}/lock`).catch((error: Error & { code?: string }) => {
     throw error.code === 'LOCKED' ? new AdminError(`another process archives to ${folder}`) : error;
   });
@@ -107,7 +108,8 @@ export async function follow(
 ): Promise<never> {
   /** The problem that was last told, by address. */
   const told = new Map<string, string>();
-  const consumer = randomDigits(tools.world.random, 2);
+  const drawn = randomDigits(tools.world.random, 2);
+  const consumer = sink.keepName?.(drawn) ?? drawn;
   let pause = RETRY_MS;
   for (;;) {
     const address = sources.current;

@@ -1,5 +1,5 @@
 import { Archive } from '../../../src/admin/migrate/archive/archive.ts';
-import { baseFor, listBases } from '../../../src/admin/migrate/archive/bases.ts';
+import { baseFor, listBases, makeArchiveFolder } from '../../../src/admin/migrate/archive/bases.ts';
 import { checkSpan } from '../../../src/admin/migrate/archive/point-in-time.ts';
 import { Sources } from '../../../src/admin/migrate/feed/sources.ts';
 import { follow } from '../../../src/admin/migrate/follow.ts';
@@ -28,7 +28,7 @@ export class SimArchive {
   constructor(machine: SimMachine, folder = 'archive') {
     this.machine = machine;
     this.folder = folder;
-    machine.world.files.makeDirectory(folder);
+    makeArchiveFolder(machine.world.files, folder);
   }
 
   get bases() {

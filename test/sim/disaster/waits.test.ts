@@ -115,3 +115,18 @@ t.test('a standby is counted once although it is promoted and follows again', as
   sites.follow();
   t.equal(client.next(), 1);
 });
+
+t.test('an archive is counted once although its machine has lost power', async (t) => {
+  const { sites, source, machine, archive } = start([1]);
+  const client = sites.connect(source);
+  await archive('archive', source.nodes[0]);
+  client.call('SET', 'a', 1);
+  t.equal(client.call('WAIT', 1, 5000), 1);
+  sites.simulation.network.swallowConnections(source.nodes[0].machine.name, machine.name);
+  machine.crash({ kind: 'power' });
+  machine.restart();
+  await archive('archive', source.nodes[0]);
+  t.equal(client.call('WAIT', 2, 1500), 1);
+  await archive('another', source.nodes[0]);
+  t.equal(client.call('WAIT', 3, 1500), 2);
+});

@@ -25,6 +25,7 @@ import { integrityOf } from './completeness.ts';
 import { ORIGIN, type Origin, readOrigin } from './origin.ts';
 
 const INCOMING = 'temp-base.rdb';
+const NAME = 'name';
 const NEW_BASE = '--new-base begins another base';
 const MULTI: Buffer = encodeCommand(['MULTI']);
 const EXEC: Buffer = encodeCommand(['EXEC']);
@@ -73,6 +74,13 @@ export class Archive implements Sink {
 
   get position(): Position | null {
     return this.#current?.position ?? null;
+  }
+
+  keepName(drawn: string): string {
+    const stored = readText(this.#world.files, `${this.#folder}/${NAME}`);
+    if (/^\w{1,64}$/.test(stored)) return stored;
+    this.#replace(this.#folder, NAME, drawn);
+    return drawn;
   }
 
   /** Goes on with the newest base, if there is one. */

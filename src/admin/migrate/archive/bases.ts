@@ -1,3 +1,4 @@
+import { folderOf } from '../../../base/paths.ts';
 import { MANIFEST } from '../../../redis-files/archive-format.ts';
 import type { Files } from '../../../world/world.ts';
 import { timeText } from './point-in-time.ts';
@@ -11,6 +12,15 @@ export interface Base {
   readonly number: number;
   /** When its RDB file was made, in seconds since the epoch. */
   readonly time: number;
+}
+
+/** Creates the folder of an archive and its parents, so that they outlast a power cut. */
+export function makeArchiveFolder(files: Files, folder: string): void {
+  if (files.exists(folder)) return;
+  const parent = folderOf(folder);
+  if (parent !== folder) makeArchiveFolder(files, parent);
+  files.makeDirectory(folder);
+  files.syncDirectory(parent);
 }
 
 export function baseName(number: number, time: number): string {

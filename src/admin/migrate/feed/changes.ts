@@ -37,6 +37,8 @@ export interface Sink {
   readonly position: Position | null;
   readonly wantsKeys: boolean;
   readonly scope?: WantedScope | undefined;
+  /** Returns the name that an earlier process has used for it, or stores this one. WAIT counts names. */
+  keepName?(drawn: string): string;
   /** The source has said which keys it will send. */
   meets?(coverage: Coverage | undefined, members: readonly string[]): void;
   /** The source goes on from {@link position}, perhaps under another id. */

@@ -21,7 +21,7 @@ const ACK_MS = 1000;
 export class Broken extends Error {}
 
 interface NamedLogin extends Login {
-  /** The name by which the source knows all connections of this process. */
+  /** The name by which the source knows all connections of this sink. */
   readonly consumer: string;
 }
 
