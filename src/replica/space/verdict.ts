@@ -73,8 +73,9 @@ export function storageVerdict(measured: Measurements): Verdict {
   const states = voters.map(({ isAvailable, report }) => (isAvailable ? report.state : null));
   const ofGroup = verdictOf(measured.isVoter ? [own.state, ...states] : states);
   const shortage = isShort(own.state) && ofGroup !== 'failing' ? own.state : ofGroup;
+  const reports = [...(measured.isVoter ? [own] : []), ...voters.map(({ report }) => report)];
   const allowed = (of: (report: SpaceReport) => number): number =>
-    Math.min(of(own), ofMajority([of(own), ...voters.map(({ report }) => of(report))]));
+    Math.min(of(own), ofMajority(reports.map(of)));
   const short = shortage === 'none' ? peers?.filter(({ report }) => isShort(report.state)) : [];
   const successors = shortage === ofGroup ? [] : voters.filter(canLead);
   const verdict: Verdict = {

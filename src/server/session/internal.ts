@@ -3,7 +3,6 @@ import { Deferred } from '../../commands/local.ts';
 import { interruptedAt } from '../../replica/outcomes/interruption.ts';
 import type { Args } from '../../resp/args.ts';
 import { isError, NO_REPLY, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
-import { isOverduePop, OVERDUE_POP } from './overdue-pop.ts';
 import type { Receiver } from './receiver.ts';
 import { REPLY_FROM_ELSEWHERE } from './reply-state.ts';
 import type { PendingReply, Session } from './session.ts';
@@ -36,8 +35,6 @@ export class BlockReceiver implements Receiver {
       return reply;
     }
     if (this.#pending.isPatient && interruptedAt(reply) !== null) return this.#hangUp();
-    if (this.#session.hidesOutages && isOverduePop(this.#pending, reply))
-      this.#session.giveUp(OVERDUE_POP);
     // A client that only stopped sending may still read an element that was there at once. If
     // another node ran the command, this one cannot tell whether the client has died instead.
     const isLate = hasWaited || this.#pending.state === REPLY_FROM_ELSEWHERE;

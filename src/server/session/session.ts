@@ -341,8 +341,6 @@ export class PendingReply implements Proposal {
   isPatient = false;
   /** Blocking command: when it arrived, by the monotonic clock. */
   arrivedAt = 0;
-  /** Blocking command: when it was last dispatched, sent on, or recovered from a log. */
-  resumedAt = 0;
   /** With `enable-advance-time`: the sum of the advances before this blocking command arrived. */
   timeOffset: number | undefined = undefined;
   /** It did not find what it wanted at once. */

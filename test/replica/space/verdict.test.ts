@@ -62,3 +62,9 @@ t.test('limits are those of the leader and of a majority', async (t) => {
   t.has(verdict([small, {}, {}]), limited);
   t.equal(ofMajority([4, 1, 3, 2]), 2);
 });
+
+t.test('a leader that is being removed is no part of the majority for a large entry', async (t) => {
+  const members = [{}, {}, { largestEntry: 10 }];
+  t.not(verdict(members).largestEntry, 10);
+  t.equal(verdict(members, { isVoter: false }).largestEntry, 10);
+});
