@@ -12,6 +12,7 @@ import type { Groups } from '../groups/groups.ts';
 import type { CopyGuard } from '../node/copies/copy-guard.ts';
 import type { Node } from '../node/node.ts';
 import { isLockedSince } from '../policy/staleness.ts';
+import { overduePop } from '../proxy/overdue-pops.ts';
 import { mayTryOnFollower } from '../scripts/on-follower.ts';
 import { isDriven } from '../search/driver.ts';
 import { lacksIndex } from '../search/indexer.ts';
@@ -25,6 +26,7 @@ import type { Route } from './route.ts';
 import { PROXY } from './route.ts';
 import { needsAllGroups, refuseQueued, replyOfGuest, routeBySlot } from './slot-routes.ts';
 import type { Task } from './task.ts';
+import { heldSince } from './task-maker.ts';
 
 /** Election timeouts within which a transfer of leadership has ended. */
 const TRANSFER_ELECTIONS = 2;
@@ -110,10 +112,15 @@ export class Router {
     return mustWait ? EARLIER_COMMANDS : PROXY;
   }
 
-  #onLeader(session: Session, replica: Replica, { command, args, isRead }: Task): Route {
+  #onLeader(session: Session, replica: Replica, { command, args, isRead, waits }: Task): Route {
     const { facts, backpressure, reads } = this.#host;
     // Another leader may still refuse commands of this session, which then must run here first.
     if (session.proxied?.isIdle === false) return EARLIER_COMMANDS;
+    if (waits && session.hidesOutages && session.remote === null) {
+      const held = replica.now - (heldSince(session) ?? replica.now);
+      // The proxy ends such a pop, as it does on any other node.
+      if (overduePop(command, args, held) !== null) return this.#bySlot(session);
+    }
     if (!isRead && this.#host.fairTurns.holdsWrite(session)) return EARLIER_COMMANDS;
     if (!isRead) return backpressure.isOn && facts.logRefusal === null ? backpressure.wait : HERE;
     if (replica.raft.acceptsProposals || replica.space.isStuck) return HERE;

@@ -104,8 +104,7 @@ export class TaskMaker {
       pending.receiver = internal.receiver?.() ?? null;
     } else if (waits) {
       pending.isPatient = true;
-      pending.resumedAt = this.#host.now();
-      pending.arrivedAt = heldSince(session) ?? pending.resumedAt;
+      pending.arrivedAt = heldSince(session) ?? this.#host.now();
       if (this.#host.settings.enableAdvanceTime) pending.timeOffset = this.#host.time.target;
       pending.receiver = new BlockReceiver(session, pending);
       pending.sent = encodeArgs(args);
@@ -139,6 +138,6 @@ export class TaskMaker {
 }
 
 /** When the command that is being dispatched has begun to wait for a leader, if it has. */
-function heldSince({ waiter, commands }: Session): number | undefined {
+export function heldSince({ waiter, commands }: Session): number | undefined {
   return waiter?.wait.reason === 'leader' && waiter.command === commands ? waiter.since : undefined;
 }

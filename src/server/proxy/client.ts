@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts';
-import { NO_NODE, type UnixMs } from '../../base/ids.ts';
+import type { UnixMs } from '../../base/ids.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { Queue } from '../../base/queue.ts';
 import { notRun } from '../../commands/cross-group/verdict.ts';
@@ -18,11 +18,13 @@ import {
   ProxiedCommand,
   queueOf,
 } from './client-queue.ts';
+import { mayWaitOn, timeoutOf } from './deadlines.ts';
 import { Fates } from './fates.ts';
 import type { Verdict } from './in-doubt.ts';
 import type { Link, LinkEvents } from './link.ts';
 import { MemberLink, type MemberLinkHost } from './member-link.ts';
 import type { ProxyObservation } from './observation.ts';
+import { OverduePops, type OverduePopsHost } from './overdue-pops.ts';
 import {
   ANSWERED_LATE,
   HANDED_BACK,
@@ -63,7 +65,7 @@ export interface SlotRouting {
   timeoutOf(command: ProxiedCommand): ErrorReply | null;
 }
 
-export interface ProxyClientHost extends MemberLinkHost {
+export interface ProxyClientHost extends MemberLinkHost, OverduePopsHost {
   touch(): void;
   readonly groups: {
     readonly policy: SlotRouting;
@@ -96,6 +98,7 @@ export class ProxyClient implements LinkEvents {
   readonly #observation: ProxyObservation;
   readonly member: MemberLink;
   readonly fates: Fates;
+  readonly #overdue: OverduePops;
   /** The queues in which a command waits to be sent. */
   readonly #backlog: Set<ClientQueue> = new Set();
   /** Those among them whose pipeline is still being read. */
@@ -123,6 +126,7 @@ export class ProxyClient implements LinkEvents {
       (...read) => host.dispatcher.readHere(...read),
       observation,
     );
+    this.#overdue = new OverduePops(host, (command, reply) => this.finish(command, reply));
     const { events } = host;
     events.leadershipChanged.add(() => this.advanceAll());
     events.turnEnded.add(() => {
@@ -203,7 +207,6 @@ export class ProxyClient implements LinkEvents {
       }
       this.#takeOut(command);
       command.sentAt = this.#host.now();
-      command.pending.resumedAt = command.sentAt;
       this.#go(command, next);
     }
     if (queue.sent > 0) return;
@@ -214,6 +217,12 @@ export class ProxyClient implements LinkEvents {
 
   /** Returns what happens now to the first unsent command of a queue, or null if it must wait. */
   #next(command: ProxiedCommand): Next | null {
+    const next = this.#routeOf(command);
+    if (next === null || next instanceof ErrorReply || !this.#overdue.accepts(command)) return next;
+    return command.queue.sent === 0 ? this.#overdue : null;
+  }
+
+  #routeOf(command: ProxiedCommand): Next | null {
     const { queue, pending, body, wasRefused } = command;
     const { groups, node } = this.#host;
     if (queue.isBackingOff || this.#isClosed) return null;
@@ -228,15 +237,10 @@ export class ProxyClient implements LinkEvents {
     queue.hasRunHere &&= pending.session.replies.runsBefore(pending);
     if (queue.hasRunHere) return null;
     const next = command.isBySlot ? groups.policy.destinationOf(command) : this.member;
-    if (next instanceof ErrorReply && outageIn(next, false) && this.#mayWaitOn(command))
+    if (next instanceof ErrorReply && outageIn(next, false) && mayWaitOn(command, this.#host.now()))
       return null;
     if (next === null || next instanceof ErrorReply) return queue.sent === 0 ? next : null;
     return queue.maySendTo(next) && next.accepts(command) ? next : null;
-  }
-
-  /** Whether the command's client waits out outages, and its time is not over. */
-  #mayWaitOn({ pending, waitsSince }: ProxiedCommand): boolean {
-    return this.#host.now() - waitsSince < pending.session.outageHold;
   }
 
   #go(command: ProxiedCommand, next: Next): void {
@@ -318,7 +322,7 @@ export class ProxyClient implements LinkEvents {
     this.#settle(command);
     if (status === HANDED_BACK) {
       if (!queue.isRefused) this.#backOff(queue);
-      if (this.#mayWaitOn(command)) this.#retry(command);
+      if (mayWaitOn(command, this.#host.now())) this.#retry(command);
       else this.#refuse(command, HELD_IN_VAIN);
     } else if (status === NOT_LEADING || status === NOT_RUN) {
       if (status === NOT_RUN && link.isToOwnGroup) command.refusedAt = applied;
@@ -365,7 +369,6 @@ export class ProxyClient implements LinkEvents {
     this.#settle(command);
     if (verdict === 'answer') {
       this.stats.recovered++;
-      pending.resumedAt = this.#host.now();
       if (link.isToOwnGroup) this.leaderApplied = Math.max(this.leaderApplied, link.applied);
       this.#answer(link, command, command.reply);
     } else if (verdict === 'resend') {
@@ -436,28 +439,12 @@ export class ProxyClient implements LinkEvents {
       command !== undefined && queue.sent === 0;
       command = waiting[0]
     ) {
-      const error = this.#timeoutOf(command);
+      const error = this.#isClosed ? NOT_SENT : timeoutOf(this.#host, this.member, command);
       if (error === null) return;
       this.#takeOut(command);
       this.#refuse(command, error);
       this.advance(queue);
     }
-  }
-
-  #timeoutOf(command: ProxiedCommand): ErrorReply | null {
-    const { groups, node, settings } = this.#host;
-    const { waitsSince, pending, refusedAt } = command;
-    if (this.#isClosed) return NOT_SENT;
-    // The policy also asks the other groups for a better route meanwhile.
-    const bySlot = command.isBySlot ? groups.policy.timeoutOf(command) : null;
-    if (this.#mayWaitOn(command)) return null;
-    if (command.isBySlot) return bySlot;
-    // Catching up with a leader is no election, so `raft.election-hold` does not limit it.
-    const waitsLonger =
-      pending.isPatient || (refusedAt !== null && node.replica?.leader !== NO_NODE);
-    if (waitsLonger && this.#host.now() - waitsSince < settings.raftProxyResponseTimeout)
-      return null;
-    return this.member.holdHasEnded(waitsSince) ? NOT_SENT : null;
   }
 
   /** Ends a client's blocking command. Returns false if none is proxied. */

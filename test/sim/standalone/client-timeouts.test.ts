@@ -2,6 +2,7 @@
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
 import { SEED } from '../../support/seed.ts';
+import { Sites } from '../disaster/sites.ts';
 import { group } from './plain-client.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 6);
@@ -76,30 +77,62 @@ for (let seed = SEED; seed < SEED + ROUNDS; seed++) {
   });
 }
 
-for (const [role, delay] of [
-  ['leader', 3000],
-  ['leader', 0],
-  ['follower', 3000],
-  ['follower', 0],
-]) {
-  t.test(
-    `a pop at a ${role}, ${delay} ms into an outage, keeps nothing long after its timeout`,
-    async (t) => {
-      const { cluster, leader, followers, pass, connect } = group(SEED);
-      const node = role === 'leader' ? leader : followers[0];
-      const [producer, overdue, patient] = [1, 2, 3].map(() => connect(node));
-      producer.call('RPUSH', 'a', 1, 2);
-      const others = cluster.nodes.filter((other) => other !== node);
-      for (const other of others) other.crash('kill');
-      pass(delay);
-      overdue.send('BLPOP', 'a', 2);
-      patient.send('BLPOP', 'a', 30);
-      pass(6000);
-      for (const other of others) other.restart();
-      const [, taken] = patient.next();
-      pass(200);
-      t.same([overdue.isClosed, overdue.heard], [true, []]);
-      t.same([taken, ...producer.call('LRANGE', 'a', 0, -1)].sort(), ['1', '2']);
-    },
-  );
+for (const role of ['leader', 'follower']) {
+  t.test(`pops at a ${role} take nothing long after their timeouts`, async (t) => {
+    const { cluster, leader, followers, pass, connect } = group(SEED);
+    const node = role === 'leader' ? leader : followers[0];
+    const [producer, parked, patient, idle, ...overdue] = Array.from({ length: 7 }, () =>
+      connect(node),
+    );
+    producer.call('RPUSH', 'a', 1, 2, 3, 4);
+    producer.call('PEXPIREAT', 'a', 2 ** 42);
+    parked.send('BLPOP', 'empty', 2);
+    pass(100);
+    const others = cluster.nodes.filter((other) => other !== node);
+    for (const other of others) other.crash('kill');
+    pass(3000);
+    overdue[0].send('BLPOP', 'empty', 'a', 2);
+    overdue[1].send('BLMOVE', 'a', 'work', 'LEFT', 'RIGHT', 2);
+    overdue[2].send('BLMPOP', 2, 1, 'a', 'LEFT', 'COUNT', 9);
+    idle.send('BLPOP', 'empty', 2);
+    patient.send('BLPOP', 'a', 30);
+    pass(6000);
+    for (const other of others) other.restart();
+    t.same([patient.next(), idle.next(), parked.next()], [['a', '1'], null, null]);
+    t.same(
+      overdue.map((client) => client.next()),
+      ['closed', 'closed', 'closed'],
+    );
+    t.same(
+      idle.pipeline([
+        ['LRANGE', 'a', 0, -1],
+        ['PEXPIRETIME', 'a'],
+        ['EXISTS', 'work'],
+      ]),
+      [['2', '3', '4'], 2 ** 42, 0],
+    );
+  });
 }
+
+t.test('a pop that a pause has held gets its element', async (t) => {
+  const { leader, followers, connect } = group(SEED);
+  const worker = connect(followers[0]);
+  worker.call('RPUSH', 'a', 1);
+  connect(leader, leader.address.port).call('CLIENT', 'PAUSE', 25_000, 'WRITE');
+  t.same(worker.call('BLPOP', 'a', 1), ['a', '1']);
+});
+
+t.test('an overdue pop takes nothing from another group', async (t) => {
+  const sites = new Sites(SEED, [1, 3], [1]);
+  const { source } = sites;
+  sites.write(['RPUSH', 'a', 1]);
+  const [idle, overdue] = [1, 2].map(() => sites.connect(source));
+  const others = source.groups[1].nodes.filter((node) => !node.leads);
+  for (const other of others) other.crash('kill');
+  source.pass(3000);
+  idle.send('BLPOP', 'foo', 2);
+  overdue.send('BLPOP', 'a', 2);
+  source.pass(6000);
+  for (const other of others) other.restart();
+  t.same([idle.next(), overdue.next(), idle.call('LLEN', 'a')], [null, 'closed', 1]);
+});
