@@ -30,6 +30,8 @@ export class BalsaSource extends Source {
   readonly watch: Watch;
   /** Changes with every event that loses data. */
   #losses = '0 0';
+  /** The most followers that a group has had since the latest WAIT began. */
+  #mostFollowers = 0;
 
   /** It must exist before the site's servers. */
   constructor(run: Run, site: Run) {
@@ -73,6 +75,7 @@ export class BalsaSource extends Source {
   update(): void {
     const { fleet, keys, conditions, now } = this.site;
     this.watch.update();
+    this.#mostFollowers = Math.max(this.#mostFollowers, followersIn(this.site));
     const restored = fleet.groups.filter(({ id, clusterId }) => id !== clusterId);
     const losses = `${keys.losses} ${fleet.lostGroups.length}${restored.map((one) => one.clusterId)}`;
     if (losses === this.#losses) return;
@@ -147,16 +150,22 @@ export class BalsaSource extends Source {
   }
 
   async #wait(random: Prng, connection: Connection, write: Write): Promise<void> {
-    // A witness counts too, also one whose host has just stopped.
-    const sizesOf = ({ nodes, members }: Group): number[] => [
-      nodes.length,
-      members.length,
-      ...members.map(({ raft }) => raft.configuration.members.length),
-    ];
-    const followers = (): number => Math.max(...this.site.fleet.groups.flatMap(sizesOf)) - 1;
-    const before = followers();
-    const wanted = before + 1 + random.below(this.copies.length);
+    this.#mostFollowers = followersIn(this.site);
+    const wanted = this.#mostFollowers + 1 + random.below(this.copies.length);
     const { value } = await connection.call('WAIT', `${wanted}`, `${anyScale(random, 100, 2000)}`);
-    if (typeof value === 'number') judgeCount(this, write, value - Math.max(before, followers()));
+    this.update();
+    if (typeof value === 'number') judgeCount(this, write, value - this.#mostFollowers);
   }
+}
+
+/** In the largest group. A witness counts too, also one whose host has just stopped. */
+function followersIn({ fleet }: Run): number {
+  const sizesOf = ({ nodes, members }: Group): number[] => [
+    nodes.length,
+    members.length,
+    ...members.map(({ raft }) => raft.configuration.members.length),
+    // A member counts until its removal is committed.
+    ...members.map(({ raft }) => 1 + [...raft.progress()].length),
+  ];
+  return Math.max(...fleet.groups.flatMap(sizesOf)) - 1;
 }

@@ -142,7 +142,10 @@ export class Standby implements Copy {
   async #point(isMoved = false): Promise<void> {
     if (this.#isInUse) return;
     this.#isInUse = true;
-    const isKnown = this.#views.every((view) => view?.phase !== 'halted') && !isMoved;
+    const phases = this.#views.map((view) => view?.phase);
+    // A standby that follows nothing takes any cluster that it is told to.
+    const isMistake = phases.includes(null) && this.source.isStrangerAt(this.#address);
+    const isKnown = !phases.includes('halted') && !isMoved && !isMistake;
     this.#address = (isKnown && this.#address) || this.source.address(this.#random);
     const { host, port } = this.#address ?? {};
     if (host) await this.#order(this.#random, !this.source.isRedis, [host, `${port}`]);
