@@ -166,6 +166,29 @@ for (const [sizes, lost, heir] of [
   });
 }
 
+for (const [sizes, lost, heir] of [
+  [[1, 1], 1, 0],
+  [[1, 1], 0, 1],
+  [[1, 1, 1], 2, 1],
+]) {
+  t.test(
+    `${sizes.length} groups divide their first copy again without group ${lost}`,
+    async (t) => {
+      const sites = new Sites(SEED, [1], sizes);
+      const { standby } = sites;
+      const { host, port } = sites.source.nodes[0].address;
+      const id = standby.id(lost);
+      sites.write(...tagged('key:'));
+      standby.nodes[lost].crash('kill');
+      standby.must(standby.nodes[lost === 0 ? 1 : 0], 'REPLICAOF', host, port);
+      standby.pass(500);
+      standby.must(standby.nodes[heir], 'RAFT.SLOTS', 'SEIZE', id, 'ACCEPT-DATA-LOSS');
+      t.same(...sites.compared());
+      t.match(sites.info(heir), { source_state: 'following' });
+    },
+  );
+}
+
 for (const fields of [1, 3000]) {
   t.test(`a lagging standby and its copy keep a renewed field among ${fields}`, async (t) => {
     const sites = new Sites(SEED, [1], [1, 1]);

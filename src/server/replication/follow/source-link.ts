@@ -256,7 +256,7 @@ export class SourceLink implements SourceEvents {
       id: this.#id,
       offset: this.#start,
       cursor: this.#cursor,
-      routing: this.#steps.sink.routing,
+      routing: this.#steps.sink.routeFile(),
       relation: this.#relation,
       offered: this.coverage,
       state: this.#state,

@@ -8,8 +8,8 @@ import type { Proposed } from './full-sync.ts';
 export interface StepSink {
   /** The steps that are not applied on this node yet. */
   readonly pending: number;
-  /** Which group gets which keys of a file. */
-  readonly routing: Routing;
+  /** Tells which group gets which keys of the file that is about to be loaded. */
+  routeFile(): Routing;
   /** Why steps wait; empty: they do not. */
   readonly obstacle: string;
   add(proposed: Proposed): void;
@@ -33,7 +33,7 @@ export class OwnLog implements StepSink {
     return this.#unapplied.length;
   }
 
-  get routing(): Routing {
+  routeFile(): Routing {
     return routingOf(this.#replica.keyspace.slots);
   }
 

@@ -7,6 +7,7 @@ import { Scratch } from '../../../../redis-files/scratch.ts';
 import type { Replica } from '../../../../replica/replica.ts';
 import { isError, type Reply } from '../../../../resp/reply.ts';
 import { SLOTS } from '../../../../slots/key-slot.ts';
+import type { SlotView } from '../../../../slots/slot-view.ts';
 import type { Timer } from '../../../../world/world.ts';
 import { holdersOf } from '../../../groups/cross-group/plan.ts';
 import { AGAIN, NOTHING, type Result } from '../../../groups/cross-group/result.ts';
@@ -29,6 +30,11 @@ const BATCH_BYTES: number = 2 * 1024 * 1024;
 const TOO_LARGE: string =
   'one of its commands uses keys of several groups here, which are too large to copy. Promote this ' +
   'cluster, keep their prefix in one group with balsa-admin cluster keep, and repeat REPLICAOF';
+
+const MAP_CHANGED: Standing = {
+  kind: 'outdated',
+  why: "this cluster's slot map has changed since the source's file was divided",
+};
 
 interface Batch {
   readonly id: string;
@@ -57,6 +63,8 @@ export class AllLogs implements StepSink {
   #batch: Batch | null = null;
   #timer: Timer | null = null;
   #end: Parameters<Ended>[0] | null = null;
+  /** The slot map by which the source's file is divided, until that is loaded. */
+  #fileMap: string | null = null;
   #isClosed = false;
 
   constructor(host: FollowHost, replica: Replica, state: FollowState, ended: Ended) {
@@ -70,8 +78,9 @@ export class AllLogs implements StepSink {
     return this.#queue.length;
   }
 
-  get routing(): Routing {
+  routeFile(): Routing {
     const { view } = this.#host.groups.crossGroup;
+    this.#fileMap = mapText(view);
     const groups = holdersOf(view);
     const holders = new Int16Array(SLOTS).fill(-1);
     for (const { first, last, group } of view.state.ranges)
@@ -123,6 +132,7 @@ export class AllLogs implements StepSink {
       else {
         this.#known = { ...this.#known, batch: batch.id };
         this.#queue.splice(0, batch.count);
+        if (batch.steps[0]?.step.kind === 'loaded') this.#fileMap = null;
         const rest = this.#replica.keyspace.isImporting ? 0 : this.#host.now() - startedAt;
         this.#timer = world.timers.after(Math.min(rest, MAX_REST), () => this.#next());
       }
@@ -152,9 +162,12 @@ export class AllLogs implements StepSink {
     division: Division,
     found: ReadonlyMap<string, Checked>,
   ): ReturnType<Divide> {
-    const head = this.#host.groups.crossGroup.view.state.self;
+    const { view } = this.#host.groups.crossGroup;
+    const head = view.state.self;
     if (this.#isClosed || found.get(head)?.state?.batch === batch.id) return NOTHING;
-    const standing = standingOf(head, this.#known, found);
+    // Slots can move, or be seized, until the first batch has made all groups follow.
+    const isMisrouted = this.#fileMap !== null && this.#fileMap !== mapText(view);
+    const standing = isMisrouted ? MAP_CHANGED : standingOf(head, this.#known, found);
     if (standing.kind === 'parted' || standing.kind === 'outdated') {
       this.#end = standing;
       return NOTHING;
@@ -195,6 +208,11 @@ export class AllLogs implements StepSink {
     scratch.keyspace.level = level;
     return division.results(scratch, values, clock);
   }
+}
+
+/** Differs for two maps that could give a key to different groups. */
+function mapText({ state, rulesVersion }: SlotView): string {
+  return [rulesVersion, ...state.ranges.map(({ first, group }) => `${first} ${group}`)].join();
 }
 
 /** Takes the first steps of one kind. Those of the stream become one. */
