@@ -1,9 +1,12 @@
 import { isError, type Reply } from '../../../../src/resp/reply.ts';
+import { blockingTime } from '../clients/commands.ts';
 import type { Result } from '../connection.ts';
 import type { Run } from '../run.ts';
 import { EXEMPTIONS } from './exemptions.ts';
 import { type Context, LATE, Trial } from './trial.ts';
 
+/** In ms. */
+const POP_GRACE = 3000;
 const ABORTED = 'EXECABORT Transaction discarded because of';
 
 /** MIGRATE could not delete its keys. The cause needs its excuse. */
@@ -66,11 +69,18 @@ function failuresOf(run: Run, result: Result, context: Context): string[] {
   const isLate = end - start > allowed;
   // A client's own timeout can pass while the command may still block, or wait for a failover.
   if (error === 'timeout' && !isLate && allowed > LATE && Number.isFinite(allowed)) return [];
-  if (!isAnswered) return error === 'client closed' ? [] : [`NO-REPLY ${error}`];
+  if (!isAnswered && !isOverduePop(result))
+    return error === 'client closed' ? [] : [`NO-REPLY ${error}`];
   // The error that aborted a transaction was judged when its command was queued.
   const errors = errorsIn(reply).filter((text) => text !== `${ABORTED} previous errors.`);
-  if (errors.length > 0) return errors;
+  if (isAnswered && errors.length > 0) return errors;
   return isLate ? [`LATE reply after ${(end - start).toFixed(0)} ms`] : [];
+}
+
+/** It gets a closed connection in place of its element (docs/clients.md). The wait needs its excuse. */
+function isOverduePop({ words, error, start, end, hidesOutages }: Result): boolean {
+  const isOverdue = /^B[LRZM]/i.test(words[0]) && end - start > blockingTime(words) + POP_GRACE;
+  return hidesOutages === true && error === 'connection closed' && isOverdue;
 }
 
 function isExcused(trial: Trial, text: string): boolean {
