@@ -26,7 +26,6 @@ import type { Route } from './route.ts';
 import { PROXY } from './route.ts';
 import { needsAllGroups, refuseQueued, replyOfGuest, routeBySlot } from './slot-routes.ts';
 import type { Task } from './task.ts';
-import { heldSince } from './task-maker.ts';
 
 /** Election timeouts within which a transfer of leadership has ended. */
 const TRANSFER_ELECTIONS = 2;
@@ -116,11 +115,9 @@ export class Router {
     const { facts, backpressure, reads } = this.#host;
     // Another leader may still refuse commands of this session, which then must run here first.
     if (session.proxied?.isIdle === false) return EARLIER_COMMANDS;
-    if (waits && session.hidesOutages && session.remote === null) {
-      const held = replica.now - (heldSince(session) ?? replica.now);
-      // The proxy ends such a pop, as it does on any other node.
-      if (overduePop(command, args, held) !== null) return this.#bySlot(session);
-    }
+    // The proxy ends such a pop, as it does on any other node.
+    if (waits && session.hidesOutages && overduePop(command, args, session.heldFor) !== null)
+      return this.#bySlot(session);
     if (!isRead && this.#host.fairTurns.holdsWrite(session)) return EARLIER_COMMANDS;
     if (!isRead) return backpressure.isOn && facts.logRefusal === null ? backpressure.wait : HERE;
     if (replica.raft.acceptsProposals || replica.space.isStuck) return HERE;

@@ -104,7 +104,7 @@ export class TaskMaker {
       pending.receiver = internal.receiver?.() ?? null;
     } else if (waits) {
       pending.isPatient = true;
-      pending.arrivedAt = heldSince(session) ?? this.#host.now();
+      pending.arrivedAt = this.#host.now() - session.heldFor;
       if (this.#host.settings.enableAdvanceTime) pending.timeOffset = this.#host.time.target;
       pending.receiver = new BlockReceiver(session, pending);
       pending.sent = encodeArgs(args);
@@ -135,9 +135,4 @@ export class TaskMaker {
       return this.#host.onBug(command.name, error);
     }
   }
-}
-
-/** When the command that is being dispatched has begun to wait for a leader, if it has. */
-export function heldSince({ waiter, commands }: Session): number | undefined {
-  return waiter?.wait.reason === 'leader' && waiter.command === commands ? waiter.since : undefined;
 }

@@ -108,6 +108,7 @@ export class WaitingList {
 
   #release(session: Session, waiter: Waiter): void {
     waiter.state = 'released';
+    if (waiter.wait.reason === 'leader') session.heldUntil = this.#world.clock.monotonic();
     waiter.wait.ended?.();
     session.transport.release();
     if (session.waiter === waiter) this.remove(session);

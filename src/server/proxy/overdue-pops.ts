@@ -59,6 +59,8 @@ export class OverduePops implements Destination {
   send(command: ProxiedCommand): void {
     const { session, db } = command.pending;
     const { keys, timedOut } = this.#popOf(command) as OverduePop;
+    // The commands behind it have waited as long.
+    session.heldUntil = this.#host.now();
     const counted = (count: Reply): void => {
       if (count !== 0) session.giveUp(OVERDUE);
       this.#finish(command, count === 0 ? timedOut : interruption());

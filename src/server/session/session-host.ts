@@ -41,6 +41,8 @@ export interface HostOf<Session, PendingReply> {
 
 /** How a session's replies leave: a socket, or a frame to the node that relays for a client. */
 export interface TransportOf<Session> {
+  /** When input has last arrived on the client's own connection. */
+  readonly lastInteraction?: number;
   /** Keeps the command being dispatched, and stops those behind it. Only the waiting list calls this. */
   hold(args: Args): void;
   /** Dispatches that command again, and goes on if it need not wait any more. */

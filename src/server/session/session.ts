@@ -52,6 +52,8 @@ export class Session implements LocalSession {
   } | null = null;
   /** Set by the waiting list. */
   waiter: Waiter | null = null;
+  /** When one of its commands has last stopped waiting for a leader, by the monotonic clock. */
+  heldUntil = 0;
   /** Set for the client of another node. */
   remote: RemoteClient | null = null;
   /** Set for one of this node's own sessions while it works for a client, whose patience it shares. */
@@ -170,6 +172,11 @@ export class Session implements LocalSession {
     if (this.principal !== null || this.gone) return;
     this.host.complain(`client ${this.clientId} closed in place of this error: ${text}`);
     this.closeAfterReply();
+  }
+
+  /** Milliseconds for which the lack of a leader has kept the client's latest input from running. */
+  get heldFor(): number {
+    return Math.max(0, this.heldUntil - (this.transport.lastInteraction ?? this.heldUntil));
   }
 
   get clientId(): number {

@@ -81,7 +81,7 @@ for (const role of ['leader', 'follower']) {
   t.test(`pops at a ${role} take nothing long after their timeouts`, async (t) => {
     const { cluster, leader, followers, pass, connect } = group(SEED);
     const node = role === 'leader' ? leader : followers[0];
-    const [producer, parked, patient, idle, ...overdue] = Array.from({ length: 7 }, () =>
+    const [producer, parked, patient, idle, ...overdue] = Array.from({ length: 9 }, () =>
       connect(node),
     );
     producer.call('RPUSH', 'a', 1, 2, 3, 4);
@@ -94,6 +94,11 @@ for (const role of ['leader', 'follower']) {
     overdue[0].send('BLPOP', 'empty', 'a', 2);
     overdue[1].send('BLMOVE', 'a', 'work', 'LEFT', 'RIGHT', 2);
     overdue[2].send('BLMPOP', 2, 1, 'a', 'LEFT', 'COUNT', 9);
+    for (const [i, first] of [
+      ['INCR', 'n'],
+      ['BLPOP', 'empty', 1],
+    ].entries())
+      overdue[3 + i].sendAll([first, ['BRPOP', 'a', 2]]);
     idle.send('BLPOP', 'empty', 2);
     patient.send('BLPOP', 'a', 30);
     pass(6000);
@@ -101,8 +106,9 @@ for (const role of ['leader', 'follower']) {
     t.same([patient.next(), idle.next(), parked.next()], [['a', '1'], null, null]);
     t.same(
       overdue.map((client) => client.next()),
-      ['closed', 'closed', 'closed'],
+      ['closed', 'closed', 'closed', 1, null],
     );
+    t.same([overdue[3].next(), overdue[4].next()], ['closed', 'closed']);
     t.same(
       idle.pipeline([
         ['LRANGE', 'a', 0, -1],
