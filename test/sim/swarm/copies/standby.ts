@@ -33,6 +33,10 @@ export class Standby implements Copy {
   readonly #followed: Map<Group, Contents> = new Map();
   /** Each as a tag followed by the id. */
   readonly #stored: Set<string> = new Set();
+  /** By group: the index of its latest entry, if a batch was prepared then. */
+  readonly #preparedAt: Map<Group, number> = new Map();
+  /** When a rollback has last taken a prepared batch, which another group may have committed. */
+  #lostBatchAt = 0;
   /** What was last judged, and the REPLICAOF under which it came. */
   #last: { contents: Contents; text: string; order: string } | null = null;
   /** The groups when it was last judged. */
@@ -63,8 +67,9 @@ export class Standby implements Copy {
   }
 
   /** A batch is stored once one group has committed it, because the others have prepared it. */
-  hasStored({ id, tags }: Write): boolean {
+  hasStored({ id, tags, start }: Write): boolean {
     this.watch.update();
+    if (start < this.#lostBatchAt) return true;
     const isStored = (tag: string): boolean => this.#stored.has(tag + id);
     const { groups, lostGroups } = this.site.run.fleet;
     const views = [...groups, ...lostGroups].map((group) => this.watch.of(group));
@@ -163,7 +168,9 @@ export class Standby implements Copy {
 
   #look(changed: readonly Group[]): void {
     for (const group of changed) {
-      const { phase, contents, isLoading } = this.watch.of(group);
+      const { phase, contents, isLoading, isLocked, index } = this.watch.of(group);
+      if (index < (this.#preparedAt.get(group) ?? 0)) this.#lostBatchAt = this.site.run.now;
+      this.#preparedAt.set(group, isLocked ? index : 0);
       if (phase === null) continue;
       this.#followed.set(group, contents);
       if (!isLoading) this.#noteStored(contents);
