@@ -1,6 +1,6 @@
 import { isError, type Reply } from '../../../../src/resp/reply.ts';
 import { blockingTime } from '../clients/commands.ts';
-import type { Result } from '../connection.ts';
+import type { Result, Words } from '../connection.ts';
 import type { Run } from '../run.ts';
 import { EXEMPTIONS } from './exemptions.ts';
 import { type Context, LATE, Trial } from './trial.ts';
@@ -69,7 +69,7 @@ function failuresOf(run: Run, result: Result, context: Context): string[] {
   const isLate = end - start > allowed;
   // A client's own timeout can pass while the command may still block, or wait for a failover.
   if (error === 'timeout' && !isLate && allowed > LATE && Number.isFinite(allowed)) return [];
-  if (!isAnswered && !isOverduePop(result))
+  if (!isAnswered && !endsWithOverduePop(result, context))
     return error === 'client closed' ? [] : [`NO-REPLY ${error}`];
   // The error that aborted a transaction was judged when its command was queued.
   const errors = errorsIn(reply).filter((text) => text !== `${ABORTED} previous errors.`);
@@ -77,10 +77,14 @@ function failuresOf(run: Run, result: Result, context: Context): string[] {
   return isLate ? [`LATE reply after ${(end - start).toFixed(0)} ms`] : [];
 }
 
-/** It gets a closed connection in place of its element (docs/clients.md). The wait needs its excuse. */
-function isOverduePop({ words, error, start, end, hidesOutages }: Result): boolean {
-  const isOverdue = /^B[LRZM]/i.test(words[0]) && end - start > blockingTime(words) + POP_GRACE;
-  return hidesOutages === true && error === 'connection closed' && isOverdue;
+/** Such a pop gets no element, but closes its connection (docs/clients.md). The wait needs its excuse. */
+function endsWithOverduePop(result: Result, { earlier = [] }: Context): boolean {
+  const { words, error, start, end, hidesOutages } = result;
+  const isOverdue = (one: Words): boolean =>
+    /^B[LRZM]/i.test(one[0]) && end - start > blockingTime(one) + POP_GRACE;
+  return (
+    hidesOutages === true && error === 'connection closed' && [...earlier, words].some(isOverdue)
+  );
 }
 
 function isExcused(trial: Trial, text: string): boolean {
