@@ -30,6 +30,7 @@ export class BalsaSource extends Source {
   readonly watch: Watch;
   /** Changes with every event that loses data. */
   #losses = '0 0';
+  #updatedAt = 0;
   /** The most followers that a group has had since the latest WAIT began. */
   #mostFollowers = 0;
 
@@ -78,10 +79,12 @@ export class BalsaSource extends Source {
     this.#mostFollowers = Math.max(this.#mostFollowers, followersIn(this.site));
     const restored = fleet.groups.filter(({ id, clusterId }) => id !== clusterId);
     const losses = `${keys.losses} ${fleet.lostGroups.length}${restored.map((one) => one.clusterId)}`;
+    const since = this.#updatedAt;
+    this.#updatedAt = now;
     if (losses === this.#losses) return;
     this.#losses = losses;
     this.noteLoss();
-    if (conditions.held(['load'], now)) this.replacedAt = now;
+    if (conditions.held(['load'], since)) this.replacedAt = now;
   }
 
   present(): Set<string> {
