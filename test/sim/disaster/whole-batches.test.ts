@@ -277,6 +277,36 @@ t.test('groups that have stopped at different batches are not promoted', async (
     t.match(sites.info(group), { source_state: 'halted', source_offset: /^-1$/ });
 });
 
+for (const words of [
+  ['APPEND', 'a', 'z'],
+  ['APPEND', 'b', 'z'],
+]) {
+  t.test(`a group that is rolled back under the lock of ${words} takes no part`, async (t) => {
+    const sites = new Sites(SEED, [1], [1, 1]);
+    const { standby } = sites;
+    const other = standby.nodes[1];
+    const isLocked = () => other.server.node.replica.keyspace.crossGroup.ledger.hasLocks;
+    sites.write(['SET', 'a', 'x']);
+    sites.follow();
+    sites.compared();
+    standby.groups[1].until('a moment without locks', () => !isLocked());
+    const putBack = copyVolume(other.machine.disk);
+    sites.write(['APPEND', 'a', 'y']);
+    sites.compared();
+    delay(sites, standby.groups[0], standby.groups[1], 50);
+    sites.connect(sites.source).send(...words);
+    standby.groups[1].until('the first lock of a batch', isLocked);
+    standby.pass(20);
+    other.crash('kill');
+    putBack();
+    other.restart();
+    standby.pass(10_000);
+    t.match(sites.info(), { source_state: 'halted', source_problem: 'different points' });
+    t.equal(sites.follow(), 'OK');
+    t.same(...sites.compared());
+  });
+}
+
 t.test('below level 5, a command across groups reads JSON paths as release 0.4 does', async (t) => {
   const sites = new Sites(SEED, [1], [1, 1], ['--raft.max-feature-level', '4']);
   const redis = new FakeSource(sites.simulation, 'redis');
