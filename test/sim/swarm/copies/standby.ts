@@ -33,6 +33,7 @@ export class Standby implements Copy {
   readonly #followed: Map<Group, Contents> = new Map();
   /** Each as a tag followed by the id. */
   readonly #stored: Set<string> = new Set();
+  #storedAtOrder = 0;
   /** By group: the index of its latest entry, if a batch was prepared then. */
   readonly #preparedAt: Map<Group, number> = new Map();
   /** When a rollback has last taken a prepared batch, which another group may have committed. */
@@ -131,8 +132,9 @@ export class Standby implements Copy {
     const contents = united(groups.map((group) => this.#followed.get(group) ?? new Map()));
     if (contents === null || String(value).includes('before its data had arrived')) return;
     judgeState(source, 'the promoted standby', contents);
-    // A standby that has no copy yet knows its source only by the address.
-    const hasOtherSource = this.#stored.size === 0 && source.isStrangerAt(this.#address);
+    // After a new REPLICAOF, a standby knows its source only by the address (docs/standby.md).
+    const hasOtherSource =
+      this.#stored.size === this.#storedAtOrder && source.isStrangerAt(this.#address);
     if (value === 'OK' && !isInDoubt && !hasOtherSource)
       judgeComplete(source, 'the promoted standby', contents, start);
   }
@@ -153,7 +155,9 @@ export class Standby implements Copy {
     const isKnown = !phases.includes('halted') && !isMoved && !isMistake;
     this.#address = (isKnown && this.#address) || this.source.address(this.#random);
     const { host, port } = this.#address ?? {};
-    if (host) await this.#order(this.#random, !this.source.isRedis, [host, `${port}`]);
+    const result =
+      host && (await this.#order(this.#random, !this.source.isRedis, [host, `${port}`]));
+    if (result?.value === 'OK') this.#storedAtOrder = this.#stored.size;
     this.#isInUse = false;
   }
 
