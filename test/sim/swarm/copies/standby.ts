@@ -87,11 +87,15 @@ export class Standby implements Copy {
 
   async check(): Promise<void> {
     const { fleet, now: start } = this.site.run;
+    let movesAt = start + CATCH_UP / 3;
     const read = () => fleet.groups.flatMap(({ leader }) => leader?.replica.keyspace ?? []);
     await awaitEqual(this.source, NAME, read, async () => {
       await this.#tend();
       // All the addresses that it knows may be gone, or another cluster's.
-      if (this.site.run.now > start + CATCH_UP / 3) await this.#point(true);
+      if (this.site.run.now > movesAt) {
+        movesAt = this.site.run.now + CATCH_UP / 6;
+        await this.#point(true);
+      }
       return JSON.stringify(
         fleet.groups.map(({ leader }) => leader?.server.status.read().replication),
       );
