@@ -12,7 +12,7 @@ function site() {
   const simulation = new Simulation({ seed: 1 });
   const clients = new SimCluster(simulation, 0);
   let count = 0;
-  const settle = (): void => pass(clients, 2000);
+  const settle = (time = 2000): void => pass(clients, time);
   const send = (node: SimNode, ...commands: string[][]): unknown[] =>
     pipeline(clients, clients.client([node.address], 0, false), ...commands);
   const ask = (node: SimNode, ...words: string[]): unknown => send(node, words)[0];
@@ -206,6 +206,19 @@ for (const [isIdle, chosen] of [
     t.equal(sentinel(a, heir.address), 'OK');
   });
 }
+
+t.test('an idle primary that dies just after its first copy is demoted later', async (t) => {
+  const { ask, start, replicaOf, redis, sentinel, settle } = site();
+  const [a, b] = [replicaOf(redis('old')), start('--standalone')];
+  t.equal(ask(a, 'REPLICAOF', 'NO', 'ONE', 'FORCE'), 'OK');
+  t.equal(ask(b, 'REPLICAOF', a.address.host, `${a.address.port}`), 'OK');
+  settle(200);
+  a.crash('kill');
+  t.equal(sentinel(b, null), 'OK');
+  a.restart();
+  settle();
+  t.equal(sentinel(a, b.address), 'OK');
+});
 
 t.test(
   'a copy that was promoted after its primary had lost its files is not demoted',

@@ -147,6 +147,8 @@ export class ReplicaLink extends ReplicaConnection<{ readonly time: number }> {
     if (!args.is(1, 'ACK') || this.phase !== 'online') return;
     if (this.#owesAck) this.setup.backoff.succeeded(this.facts);
     this.#owesAck = false;
+    // A balsa also acknowledges 0 while it loads, so it can show a whole copy only at a later offset.
+    if (this.isBalsa && this.end === 0) this.setup.entries.askForAcks();
     this.setup.replica.turns.acknowledged();
     this.look();
   }
