@@ -79,7 +79,7 @@ export const FEED_PROGRESS: Schema = object(
     end: COUNT,
     consumers: list(tuple(STRING, COUNT)),
   },
-  { replicas: list(tuple(STRING, COUNT)), slots: RANGES },
+  { replicas: list(tuple(STRING, COUNT)), slots: RANGES, ancestry: list(tuple(STRING, COUNT)) },
 );
 
 export const FEED_EXPORT: Schema = object(

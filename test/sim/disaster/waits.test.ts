@@ -4,7 +4,7 @@ import { SEED } from '../../support/seed.ts';
 import { SimReplica } from '../feed/sim-replica.ts';
 import { PlainClient } from '../standalone/plain-client.ts';
 import { start } from './archiving.ts';
-import { Sites } from './sites.ts';
+import { Sites, snapshotOf } from './sites.ts';
 
 for (const source of [[1], [1, 1]]) {
   t.test(`a standby of ${source.length} groups does not count until it has loaded`, async (t) => {
@@ -52,6 +52,28 @@ t.test("a replica of one group does not stand for another group's write", async 
   replicaOf(1);
   t.equal(waited('a'), 1);
 });
+
+for (const [event, count] of [
+  ['restarts', 1],
+  ['is rolled back', 0],
+]) {
+  t.test(`WAIT answers ${count} if the group of the write ${event} meanwhile`, async (t) => {
+    const sites = new Sites(SEED, [1, 1], [1]);
+    const { source, standby } = sites;
+    sites.follow();
+    source.pass(2000);
+    const client = new PlainClient(sites.simulation, source.nodes[0]);
+    const rollBack = snapshotOf(source.groups[1]);
+    standby.nodes[0].crash('kill');
+    client.call('SET', 'a', 'paid');
+    client.send('WAIT', 1, 20_000);
+    source.pass(500);
+    (count === 0 ? rollBack : snapshotOf(source.groups[1]))();
+    standby.nodes[0].restart();
+    t.equal(client.next(), count);
+    t.equal(sites.info().source_state, 'following');
+  });
+}
 
 t.test('a standby is counted once although its leader changes', async (t) => {
   const sites = new Sites(SEED, [3], [3]);

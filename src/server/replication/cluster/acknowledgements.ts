@@ -2,6 +2,7 @@
 import { FIFTH_LEVEL, FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import { Malformed, readPeerJson } from '../../../base/peer-json/read.ts';
 import { fanOut } from '../../../client/fan-out.ts';
+import { provesHistory } from '../../../commands/feed/ancestry.ts';
 import { endText } from '../../../commands/feed/local-replicas.ts';
 import type { RunningFeed } from '../../../replica/feed/feed.ts';
 import type { Replica } from '../../../replica/replica.ts';
@@ -21,24 +22,35 @@ export class ConsumerCount {
   count = 0;
   /** The replicas of single groups: of this node's, and the fewest of any. */
   replicas = { own: 0, fewest: 0 };
-  /** By the id of each group's feed. */
-  #goals: ReadonlyMap<string, number> = new Map();
+  /** By group: the end of its feed that a copy must have stored. */
+  #goals: ReadonlyMap<string, FeedProgress> = new Map();
+  /** The client's writes may be gone, so the counts stay at the copies that had them before. */
+  #isLost = false;
 
   update(byGroup: ReadonlyMap<string, FeedProgress>, ownGroup: string): void {
-    const groups = [...byGroup.values()];
+    const groups = [...byGroup];
+    this.#isLost ||= groups.some(([group, progress]) => hasLost(progress, this.#goals.get(group)));
+    if (this.#isLost) return;
     // After a move the writes may be in another feed, but not beyond its present end.
-    if (groups.length !== this.#goals.size || groups.some(({ id }) => !this.#goals.has(id)))
-      this.#goals = new Map(groups.map(({ id, end }) => [id, end]));
-    const reached = (id: string, copies: readonly StoredOffset[] = []): string[] =>
-      copies.filter(([, offset]) => offset >= (this.#goals.get(id) ?? 0)).map(([name]) => name);
-    const [first = [], ...others] = groups.map(({ id, consumers }) => reached(id, consumers));
+    const isRenewed = groups.some(([group, { id }]) => id !== this.#goals.get(group)?.id);
+    if (isRenewed || groups.length !== this.#goals.size) this.#goals = byGroup;
+    const reached = (group: string, kind: 'consumers' | 'replicas'): string[] => {
+      const [copies, goal] = [byGroup.get(group)?.[kind] ?? [], this.#goals.get(group)?.end ?? 0];
+      return copies.filter(([, offset]) => offset >= goal).map(([name]) => name);
+    };
+    const [first = [], ...others] = groups.map(([group]) => reached(group, 'consumers'));
     this.count = first.filter((name) => others.every((names) => names.includes(name))).length;
-    const own = byGroup.get(ownGroup);
     this.replicas = {
-      own: own === undefined ? 0 : reached(own.id, own.replicas).length,
-      fewest: Math.min(...groups.map(({ id, replicas }) => reached(id, replicas).length)),
+      own: reached(ownGroup, 'replicas').length,
+      fewest: Math.min(...groups.map(([group]) => reached(group, 'replicas').length)),
     };
   }
+}
+
+/** Whether a group's feed does not descend from an end that it had earlier, as after a rollback. */
+function hasLost({ ancestry = [] }: FeedProgress, earlier: FeedProgress | undefined): boolean {
+  if (earlier === undefined || !provesHistory(earlier.id)) return false;
+  return !ancestry.some(([id, end]) => id === earlier.id && end >= earlier.end);
 }
 
 /** Tells this group's leader of the replicas at this node, and asks all leaders for the clients that wait. */

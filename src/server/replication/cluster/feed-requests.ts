@@ -1,6 +1,6 @@
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { isInFeed, limitOfId, missedMoves } from '../../../commands/feed/ancestry.ts';
+import { type Ancestor, ancestryOf, isInFeed, limitOfId, missedMoves } from '../../../commands/feed/ancestry.ts';
 import { sourceTime } from '../../../commands/follow/state.ts';
 import type { LocalReplication } from '../../../commands/load/local-replication.ts';
 import type { RunningFeed } from '../../../replica/feed/feed.ts';
@@ -23,6 +23,8 @@ import type { StoredOffset, StoredOffsets } from './stored-offsets.ts';
 export const READ_BYTES: number = 1024 * 1024;
 /** More than the rest of that reply takes. */
 const FACTS_BYTES = 4096;
+/** A WAIT can tell a rollback from an election if a group has had fewer terms since its last answer. */
+const TOLD_ANCESTORS = 16;
 /** The error code that says that a position cannot be continued. */
 export const GAP = 'NOFEED';
 
@@ -66,6 +68,8 @@ export interface FeedProgress extends Pick<FeedFacts, 'id' | 'end'> {
   /** Those of this group's own feed, and the slots that the group serves. Release 0.4 tells neither. */
   readonly replicas?: readonly StoredOffset[];
   readonly slots?: readonly SlotRange[];
+  /** The feed's latest ids from level 5 on, each with its end. The running one comes first. */
+  readonly ancestry?: readonly Ancestor[];
 }
 
 /** A group's part of the first copy. */
@@ -220,6 +224,7 @@ export class FeedRequests {
       slots: slots === null ? ALL_SLOTS : served(slots.state),
       consumers: this.#stored.list(feed, true),
       replicas: this.#stored.list(feed, false),
+      ancestry: ancestryOf(replica.keyspace).slice(0, TOLD_ANCESTORS),
     };
     return JSON.stringify(progress);
   }
