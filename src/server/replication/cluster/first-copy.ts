@@ -16,8 +16,10 @@ import { bytesIn, Leaders, type Reading, type Request } from './leaders.ts';
 import { partsOf, relationToCluster } from './relations.ts';
 
 // All in ms.
-/** The longest that writes across groups wait. The pause ends by itself, in case this node dies. */
+/** The longest that writes across groups wait. */
 const PAUSE = 10_000;
+/** The groups end the pause by themselves after this, in case this node hangs. So it is renewed. */
+const LEASE = 2000;
 /** How long moves alone are paused before that, for a batch or an old lock to end. */
 const MAX_DRAINING = 10_000;
 /** How long the pause is put off for snapshots that are being written, since it would outlast them. */
@@ -60,6 +62,7 @@ export class FirstCopy implements ExportedKeys {
   /** `draining`: only moves are paused. `starting`: the exports are requested, and the pause lasts. */
   #phase: 'waiting' | 'draining' | 'pausing' | 'starting' | 'running' = 'waiting';
   #since: number;
+  #renewedAt: number = Number.NEGATIVE_INFINITY;
   #stillPolls = 0;
   /** The last readings before the exports were requested. */
   #before: readonly Reading[] = [];
@@ -122,6 +125,7 @@ export class FirstCopy implements ExportedKeys {
     this.#control.read(new Map(requests), (readings) => {
       if (isError(readings)) this.#fail(readings);
       else this.#polled(readings, host.now() - this.#since);
+      if (this.#phase === 'pausing' || this.#phase === 'starting') this.#renewPause();
       const delay = this.#phase === 'running' ? SLOW_POLL : QUICK_POLL;
       if (this.ending === null) this.#timer = host.world.timers.after(delay, () => this.#poll());
     });
@@ -160,7 +164,14 @@ export class FirstCopy implements ExportedKeys {
   #beginPause(phase: 'draining' | 'pausing', waited: number): void {
     this.#phase = phase;
     this.#since += waited;
-    this.#pause(phase === 'draining' ? [MAX_DRAINING + SLOW_POLL, 'MOVES'] : [PAUSE]);
+    if (phase === 'draining') this.#pause([MAX_DRAINING + SLOW_POLL, 'MOVES']);
+  }
+
+  #renewPause(): void {
+    const now = this.#setup.host.now();
+    if (now - this.#renewedAt < LEASE / 4) return;
+    this.#renewedAt = now;
+    this.#pause([LEASE]);
   }
 
   #awaitStill(waited: number): void {
