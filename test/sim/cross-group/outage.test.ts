@@ -141,3 +141,15 @@ t.test('a read that takes longer than its locks last gets longer ones', async (t
   s.pass(100);
   t.same(reader.heard, [[]]);
 });
+
+t.test('an answer that has aged during a slow ping takes no lock', async (t) => {
+  const { s, connect, ledger } = threeGroups(1, [1, 1, 1]);
+  const client = connect();
+  s.nodes[1].machine.pause(2000);
+  client.send('MSET', 'a', 1, 'b', 1, 'c', 1);
+  s.pass(100);
+  s.nodes[2].machine.pause(60_000);
+  const isLocked = () => ledger(0).hasLocks || ledger(1).hasLocks;
+  s.simulation.run(isLocked, { maxTime: s.simulation.now + 5000 });
+  t.notOk(isLocked());
+});

@@ -7,8 +7,8 @@ import { isError, type Reply } from '../../../resp/reply.ts';
 import { Attempt } from '../../../slots/commit/attempt.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { TRANSFERRING } from '../../errors.ts';
-import type { Contacts } from './contacts.ts';
 import { LockTimeout } from './lock-timeout.ts';
+import { type Pinger, ping, silentGroups } from './pings.ts';
 import { type Needs, Plan, searches } from './plan.ts';
 import { readAtOnce, readEach } from './read-round.ts';
 import { mayBeForPrefetch, Reruns } from './reruns.ts';
@@ -33,7 +33,6 @@ import {
   type GroupAnswer,
   type GroupPart,
   type Operation,
-  OWN_READ,
   operation,
   type Steps,
   type Word,
@@ -59,15 +58,12 @@ interface LockTerms {
   readonly letsExpire: boolean;
 }
 
-export interface Cluster extends Definitions {
+export interface Cluster extends Definitions, Pinger {
   readonly table: CommandTable;
   readonly view: SlotView;
-  readonly electionTimeout: number;
   /** An index that the group has applied. */
   applied(group: string): number;
-  readonly contacts: Contacts;
   newId(): string;
-  now(): number;
 }
 
 /** Changes the home's part by what the other groups' checks have found. A result ends the transaction. */
@@ -137,23 +133,9 @@ export class Transaction {
     return result?.kind === 'done' && result.replies.includes(STATISTICS_CHANGED) ? null : result;
   }
 
-  #silent(groups: readonly string[], elections: number): string[] {
-    const { contacts, electionTimeout } = this.#cluster;
-    const since = this.#cluster.now() - elections * electionTimeout;
-    return groups.filter((group) => !contacts.hasCommittedSince(group, since));
-  }
-
-  /** Pings the groups that have not answered lately. Returns a failed answer, or null. */
-  *#ping(groups: readonly string[], elections: number): Steps<GroupAnswer | null> {
-    const silent = this.#silent(groups, elections);
-    if (silent.length === 0) return null;
+  #ping(groups: readonly string[], elections: number): Steps<GroupAnswer | null> {
     // The script may not need a silent group at all, so it would rather go on without its prefetch.
-    const part = this.#reruns?.hasPrefetched
-      ? { ...OWN_READ, answerTimeout: this.#cluster.electionTimeout }
-      : OWN_READ;
-    const answers = yield* readEach(silent.map((group) => ({ group, part })));
-    const named = answers.map((answer, i) => ({ ...answer, pinged: silent[i] }));
-    return named.find(({ status }) => status !== 'ok') ?? null;
+    return ping(this.#cluster, groups, elections, this.#reruns?.hasPrefetched === true);
   }
 
   /** Takes locks only once all groups that they would wait for have shown that they work. */
@@ -362,7 +344,8 @@ export class Transaction {
       const fits = plan.home === home && plan.unserved === null && view === this.#cluster.view;
       // No lock is kept while a further group has yet to show that it works.
       const added = [...plan.parts.keys()].filter((group) => group !== home && !locked.has(group));
-      const keepsLocks = locked.size > 0 && this.#silent(added, FRESH_FOR_LOCKS).length === 0;
+      const keepsLocks =
+        locked.size > 0 && silentGroups(this.#cluster, added, FRESH_FOR_LOCKS).length === 0;
       const yields = (this.#reruns?.count ?? 0) % RERUNS_PER_LOCK === 0;
       if (result !== AGAIN || !fits || !keepsLocks || yields)
         return yield* aborted(attempt, result);
