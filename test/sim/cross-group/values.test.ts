@@ -2,6 +2,7 @@ import t from 'tap';
 import { ShardedCluster } from '../groups/sharded-cluster.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { PlainClient, STANDALONE } from '../standalone/plain-client.ts';
+import { lowerLimits } from '../swarm/limits.ts';
 import { exec, pipeline, threeGroups } from './three-groups.ts';
 
 const { s, connect, follower } = threeGroups(1, [2, 1, 1]);
@@ -24,6 +25,16 @@ t.test('no queue is copied, and a large value stays where it is', async (t) => {
   client.call('SADD', 'b', MANY[2]);
   for (const set of ['{a}set', '{c}set']) t.equal(client.call('SINTERSTORE', '{b}to', 'b', set), 1);
   t.ok(lentBytes() - before < 1000);
+});
+
+t.test('large values are measured although no command may wait for a lock', async (t) => {
+  t.teardown(lowerLimits({ lockWaiters: 0 }));
+  for (const large of ['a', 'b']) {
+    client.call('MSET', 'a', 'x', 'b', 'x', 'c', 'x', large, 'x'.repeat(70_000));
+    s.pass(100);
+    t.equal(connect(s.leader(1)).call('BITOP', 'OR', '{a}to', 'a', 'b', 'c'), 70_000);
+    s.pass(100);
+  }
 });
 
 t.test('too much to copy is refused, and changes nothing', async (t) => {

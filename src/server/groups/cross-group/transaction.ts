@@ -75,7 +75,8 @@ export class Transaction {
   readonly needs: Needs;
   #reruns: Reruns | null = null;
   #plan: Plan | undefined;
-  #isMeasured = false;
+  /** The sizes of its keys are `needed` once a group has had too much to lend. */
+  #sizes: 'unknown' | 'needed' | 'known' = 'unknown';
   /** The time is chosen before the decision, which takes a lock at the home and another round. */
   #fixesTime = false;
   readonly #lockTimeout: LockTimeout = new LockTimeout();
@@ -111,6 +112,8 @@ export class Transaction {
     const { unserved } = plan;
     if (unserved !== null)
       return this.#dropPrefetched() ? AGAIN : { kind: 'later', error: unserved };
+    // Otherwise the measurement would again meet the locks of the attempt before it.
+    if (this.#sizes === 'needed') return yield* this.#measure(plan);
     for (let round = 0; plan.isRead && round < OPTIMISTIC_ROUNDS; round++) {
       const result = yield* this.#readWork(work);
       if (result !== null) return result;
@@ -376,7 +379,7 @@ export class Transaction {
       const extent = `${part.terms.keys?.length} ${this.needs.patterns.length} ${part.steps.length} ${part.isShared}`;
       if (locked.get(group) === extent) continue;
       locked.set(group, extent);
-      const isLimited = plan.lends && !this.#isMeasured && this.needs.patterns.length === 0;
+      const isLimited = plan.lends && this.#sizes !== 'known' && this.needs.patterns.length === 0;
       const terms = isLimited ? { ...part.terms, maxLoan: SMALL_LOAN } : part.terms;
       parts.set(group, {
         isShared: part.isShared,
@@ -465,6 +468,7 @@ export class Transaction {
 
   /** Makes the group with the most bytes the home. */
   *#measure(plan: Plan): Steps<Result> {
+    this.#sizes = 'needed';
     const keys = plan.jointKeys;
     const { table } = this.#cluster;
     const operations = keys.map(({ db, key }) => operation(table, db, ['memory', 'usage', key]));
@@ -476,7 +480,7 @@ export class Transaction {
     const total = [...bytes.values()].reduce((sum, size) => sum + size, 0);
     this.needs.home = [...bytes].sort((a, b) => b[1] - a[1])[0]?.[0];
     this.#lockTimeout.raiseTo(this.#lockTimeout.within(total));
-    this.#isMeasured = true;
+    this.#sizes = 'known';
     return AGAIN;
   }
 }
