@@ -7,7 +7,7 @@ export interface Limits {
   readonly decisions: number;
   /** Commands that wait for a lock on one leader. Further commands are refused. */
   readonly lockWaiters: number;
-  /** Overdue locks and decisions that a leader resolves at the same time. */
+  /** Overdue decisions, and overdue locks of one home, that a leader resolves at the same time. */
   readonly recoveries: number;
   /** Memory of the values that one command may copy to its deciding group, and of those copied back. */
   readonly lentBytes: number;

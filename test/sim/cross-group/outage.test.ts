@@ -1,4 +1,5 @@
 import t from 'tap';
+import { lowerLimits } from '../swarm/limits.ts';
 import { pipeline, threeGroups } from './three-groups.ts';
 
 const KEYS = Array.from({ length: 300 }, (_, i) => `key${i}`);
@@ -152,4 +153,20 @@ t.test('an answer that has aged during a slow ping takes no lock', async (t) => 
   const isLocked = () => ledger(0).hasLocks || ledger(1).hasLocks;
   s.simulation.run(isLocked, { maxTime: s.simulation.now + 5000 });
   t.notOk(isLocked());
+});
+
+t.test('the locks of a hung home do not keep those of another from recovery', async (t) => {
+  t.teardown(lowerLimits({ recoveries: 1 }));
+  const { s, connect, until, ledger } = threeGroups(1, [1, 1, 1]);
+  connect().send('MSET', 'a', 1, 'c', 1);
+  until(() => ledger(1).hasLocks);
+  s.nodes[2].machine.pause(60_000);
+  s.pass(3000);
+  // This transaction's coordinator dies as soon as it has its first lock.
+  connect().send('EVAL', "return redis.call('mset', KEYS[1], 1, KEYS[2], 1)", 2, 'b', 'g');
+  until(() => ledger(1).locks.size === 2);
+  s.nodes[0].crash('kill');
+  s.nodes[0].restart();
+  s.pass(3000);
+  t.equal(ledger(1).locks.size, 1);
 });

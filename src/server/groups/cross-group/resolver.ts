@@ -9,6 +9,9 @@ import { isGone } from '../proxy/policy.ts';
 import type { SlotStore } from '../slot-store.ts';
 import type { Caller } from './caller.ts';
 
+/** Stands for the home of all decisions, which may wait for any group. */
+const DECISIONS = '';
+
 /** On a leader: finishes the transactions that their coordinators have left. */
 export class Resolver {
   readonly #host: GroupsHost;
@@ -17,7 +20,8 @@ export class Resolver {
   /** When each record is next looked into, by the monotonic clock. The log's may stand still. */
   readonly #dueAt: WeakMap<Lock | Decision, number> = new WeakMap();
   readonly #asking: WeakSet<Lock> = new WeakSet();
-  #running = 0;
+  /** The recoveries under way, by the home that they ask, so that a silent one holds up no others. */
+  readonly #running: Map<string, number> = new Map();
   /** Times that a lock was held for so long that its home was asked. */
   inquiries = 0;
 
@@ -37,32 +41,38 @@ export class Resolver {
       const hasNoHome = lock.isRead !== true && isGone(view, lock.home);
       // An inquiry that is under way will get no answer.
       if (hasNoHome && this.#asking.delete(lock)) this.#dueAt.set(lock, 0);
-      if (!this.#isDue(lock, lock.timeout)) continue;
+      if (!this.#isDue(lock, lock.home, lock.timeout)) continue;
       if (!hasNoHome) this.#asking.add(lock);
       this.inquiries++;
-      this.#run(lock, hasNoHome ? this.#giveUp(self, lock) : resolveLock(self, lock));
+      this.#run(lock, lock.home, hasNoHome ? this.#giveUp(self, lock) : resolveLock(self, lock));
     }
     for (const decision of decisions.values()) {
-      if (!this.#isDue(decision, this.#host.settings.raftProxyResponseTimeout)) continue;
+      if (!this.#isDue(decision, DECISIONS, this.#host.settings.raftProxyResponseTimeout)) continue;
       const writers = decision.writers.filter((group) => group !== self && !isGone(view, group));
       const changes = keptChanges(keyspace, decision);
-      this.#run(decision, completeDecision(self, { ...decision, writers }, changes));
+      this.#run(decision, DECISIONS, completeDecision(self, { ...decision, writers }, changes));
     }
   }
 
-  #isDue(record: Lock | Decision, timeout: number): boolean {
+  #isDue(record: Lock | Decision, home: string, timeout: number): boolean {
     const dueAt = this.#dueAt.get(record) ?? this.#host.now() + timeout;
     this.#dueAt.set(record, dueAt);
-    return dueAt <= this.#host.now() && this.#running < LIMITS.recoveries;
+    return dueAt <= this.#host.now() && (this.#running.get(home) ?? 0) < LIMITS.recoveries;
   }
 
-  #run(record: Lock | Decision, flow: Flow<void>): void {
-    this.#running++;
+  #run(record: Lock | Decision, home: string, flow: Flow<void>): void {
+    this.#count(home, 1);
     this.#dueAt.set(record, Number.POSITIVE_INFINITY);
     this.#caller.run(flow, 'recovery', () => {
-      this.#running--;
+      this.#count(home, -1);
       this.#dueAt.set(record, this.#host.now() + this.#host.settings.raftElectionTimeout);
     });
+  }
+
+  #count(home: string, change: number): void {
+    const count = (this.#running.get(home) ?? 0) + change;
+    if (count === 0) this.#running.delete(home);
+    else this.#running.set(home, count);
   }
 
   /** A group that leaves in order has no decisions. Those of one that was seized are lost with its keys. */
