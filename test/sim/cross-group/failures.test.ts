@@ -1,4 +1,5 @@
 import t from 'tap';
+import { textIn } from '../../../src/server/groups/calls/own-commands.ts';
 import { WITH_ERRORS } from '../standalone/plain-client.ts';
 import { exec, threeGroups } from './three-groups.ts';
 
@@ -210,6 +211,22 @@ t.test('it takes slots that were released to it, and no others', async (t) => {
   connect(source, 6379).send('RAFT.SLOTS', 'MOVE', s.id(1), 7);
   s.pass(3000);
   t.ok(s.view(source).serves(7));
+});
+
+t.test('a user that it cannot store does not hold up the other calls to it', async (t) => {
+  const { s, connect } = threeGroups(1, [1, 1, 1], ['--raft.log-max-file-size', '1000000']);
+  const [source, , failing] = s.nodes;
+  s.must(failing, 'CONFIG', 'SET', 'raft.snapshot-fail', 'yes');
+  const client = connect(failing);
+  for (let i = 0; i < 50 && client.call('SET', 'a', 'x'.repeat(100_000)) === 'OK'; i++) s.pass(200);
+  connect(source).send('ACL', 'SETUSER', 'ann');
+  s.pass(100);
+  let answer = null;
+  source.server.groups.calls.toGroup(s.id(2), ['ECHO', 'there'], (reply) => {
+    answer = reply;
+  });
+  s.pass(500);
+  t.equal(textIn(answer), 'there');
 });
 
 t.test('reads at a leader that hands over get no error', async (t) => {

@@ -32,13 +32,22 @@ export interface CallOptions {
   readonly callee?: string;
 }
 
+/**
+ * Each lane is a connection. A group without room refuses definitions, which are then repeated, but it still
+ * takes the slot maps and released slots that would wait behind them.
+ */
+type Lane = 'slots' | 'definitions';
+
 /** This node's connections to the leaders of groups. */
 export class Calls {
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
   readonly #sightings: Sightings;
   readonly introductions: Introductions;
-  readonly #byGroup: Map<string, GroupClient> = new Map();
+  readonly #byGroup: Record<Lane, Map<string, GroupClient>> = {
+    slots: new Map(),
+    definitions: new Map(),
+  };
   readonly #single: Set<GroupClient> = new Set();
 
   constructor(
@@ -52,17 +61,24 @@ export class Calls {
     this.#host = host;
     this.#store = store;
     host.events.tick.add(() => {
-      for (const [id, client] of this.#byGroup) {
-        const view = store.lastView;
-        if (view?.group(id)?.status !== 'forgotten') continue;
-        if (!client.isIdle && !isAbsorbed(view.state, id)) continue;
-        this.#byGroup.delete(id);
-        client.close();
-      }
+      this.#closeForgotten(this.#byGroup.slots);
+      this.#closeForgotten(this.#byGroup.definitions);
     });
     host.events.closing.add(() => {
-      for (const client of [...this.#byGroup.values(), ...this.#single]) client.close();
+      const { slots, definitions } = this.#byGroup;
+      for (const client of [...slots.values(), ...definitions.values(), ...this.#single])
+        client.close();
     });
+  }
+
+  #closeForgotten(clients: Map<string, GroupClient>): void {
+    for (const [id, client] of clients) {
+      const view = this.#store.lastView;
+      if (view?.group(id)?.status !== 'forgotten') continue;
+      if (!client.isIdle && !isAbsorbed(view.state, id)) continue;
+      clients.delete(id);
+      client.close();
+    }
   }
 
   get timeout(): number {
@@ -108,7 +124,7 @@ export class Calls {
   }
 
   isConnected(group: string): boolean {
-    return this.#byGroup.get(group)?.isConnected === true;
+    return this.#byGroup.slots.get(group)?.isConnected === true;
   }
 
   /** A client of a group's leader, which the caller keeps, and closes. */
@@ -137,12 +153,12 @@ export class Calls {
     });
   }
 
-  /** Sends an idempotent command to the leader of a group, after all earlier ones for that group. */
-  toGroup(group: string, words: Words, done: Done): void {
-    let client = this.#byGroup.get(group);
+  /** Sends an idempotent command to the leader of a group, after all earlier ones of its lane. */
+  toGroup(group: string, words: Words, done: Done, lane: Lane = 'slots'): void {
+    let client = this.#byGroup[lane].get(group);
     if (client === undefined) {
       client = this.client(group);
-      this.#byGroup.set(group, client);
+      this.#byGroup[lane].set(group, client);
     }
     client.call(words, { timeout: this.timeout, isIdempotent: true }, done);
   }

@@ -145,10 +145,13 @@ export class Recipient {
   }
 
   #call(words: readonly string[], then: (reply: Reply) => void): void {
-    this.#calls.toGroup(this.#group, ['RAFT.SLOTS', ...words], (reply) => {
+    const answered = (reply: Reply): void => {
       if (isError(reply)) this.#fail(reply.text);
       else then(reply);
-    });
+    };
+    // An offer writes nothing, so a cluster without changes needs no second connection.
+    const lane = words[0] === 'DEFINE' ? 'definitions' : 'slots';
+    this.#calls.toGroup(this.#group, ['RAFT.SLOTS', ...words], answered, lane);
   }
 
   #finish(version: number): void {
