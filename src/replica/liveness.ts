@@ -63,12 +63,12 @@ export class Liveness {
    * Whether the packets of a link seem to vanish, as behind a firewall that has forgotten the
    * connection. The operating system notices that only after a quarter of an hour.
    */
-  isSilent(link: PeerLink): boolean {
+  isSilent(link: PeerLink, elections: number = SILENT_ELECTIONS): boolean {
     const { clock, settings } = this.#setup;
     const since = link.unansweredSince;
     if (since === null || !link.connected) return false;
     const heard = Math.max(since, this.#busyAt.get(link.id) ?? since);
-    return clock.monotonic() - heard > SILENT_ELECTIONS * settings.raftElectionTimeout;
+    return clock.monotonic() - heard > elections * settings.raftElectionTimeout;
   }
 
   /** Whether a link to the same node fell silent after this one was established. */

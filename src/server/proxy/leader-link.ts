@@ -25,6 +25,9 @@ import { LeaderConnection } from './leader-connection.ts';
 import type { ProxyObservation } from './observation.ts';
 import { unpackNumbers } from './protocol.ts';
 
+/** Election timeouts without an answer that end a link in use, if another to that node is dead. */
+const SUSPECT_ELECTIONS = 0.25;
+
 /** Of the election timeout: a node that leads no more answers within this, unless it stands still. */
 const LEFT_FRACTION = 0.4;
 
@@ -114,8 +117,10 @@ export class LeaderLink {
     if (!isIdle) link.sendFrame(FRAME_ALIVE, []);
     link.flush();
     // Whatever swallowed one link of a node has most likely swallowed the others too.
-    const isLost = replica.liveness.isSuspect(link) && isIdle;
-    if (isLost || replica.liveness.isSilent(link)) link.renew('no answer');
+    const { liveness } = replica;
+    const isLost =
+      liveness.isSuspect(link) && (isIdle || liveness.isSilent(link, SUSPECT_ELECTIONS));
+    if (isLost || liveness.isSilent(link)) link.renew('no answer');
     else if (link.connected && link.isOutdated && isIdle) {
       this.#reopensUntil = now + reconnectTime(this.#host.settings);
       link.renew('TLS setting changed');

@@ -42,3 +42,17 @@ t.test('a follower replaces a link that dies while it waits for a reply', async 
   cluster.pass(3000);
   t.ok(connections.current === current, 'the new link stays when the others are found dead too');
 });
+
+t.test('a link that is first used long after its death is replaced with the others', async (t) => {
+  const simulation = new Simulation({ seed: SEED });
+  const cluster = site(simulation, [3], 0);
+  const leader = cluster.nodes.find((node) => node.leads);
+  const follower = cluster.nodes.find((node) => !node.leads);
+  const client = new PlainClient(simulation, follower);
+  t.equal(client.call('SET', 'a', 1), 'OK');
+  simulation.network.swallowConnections(follower.machine.name, leader.machine.name);
+  const start = simulation.now;
+  cluster.pass(950);
+  t.equal(client.call('INCR', 'a'), 2);
+  t.ok(simulation.now - start < 2300, `it took ${simulation.now - start} ms`);
+});
