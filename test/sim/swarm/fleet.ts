@@ -235,6 +235,17 @@ export class Fleet {
     return lost.filter(({ id }) => !groups.some((group) => group.id === id));
   }
 
+  /** The lost groups, and those that have left without telling the others, which still wait for them. */
+  get missedGroups(): Group[] {
+    const { groups } = this;
+    const isMissed = ({ id, isGone, isLost }: Group): boolean =>
+      isGone &&
+      !isLost &&
+      !groups.some((group) => group.id === id) &&
+      groups.some(({ slots }) => slots?.group(id)?.status === 'active');
+    return [...this.lostGroups, ...[...this.#groups.values()].filter(isMissed)];
+  }
+
   /** Without a process yet. */
   add(settings: Settings, clock: MachineOptions = {}): Node {
     const name = `${this.#prefix}node${this.all.length + 1}`;
@@ -267,6 +278,10 @@ export class Fleet {
     for (const group of this.groups) {
       const members = group.leader?.replica?.raft.configuration.members;
       if (members !== undefined) group.voters = members.filter(({ voting }) => voting);
+      // A group that is recovered during an import loads that state with its snapshot.
+      const keyspace = group.leader?.replica?.keyspace;
+      if (keyspace?.isImporting && keyspace.replaced?.areKept && group.isNews(keyspace))
+        group.keepsOldData = true;
       group.isGone = group.nodes.every(({ isEmpty }) => isEmpty);
     }
   }

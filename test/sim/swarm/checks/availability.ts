@@ -64,6 +64,10 @@ export class Availability {
     return this.#list(nodes, this.#impaired);
   }
 
+  isImpaired(node: Node): boolean {
+    return this.#impaired.includes(node);
+  }
+
   /** These nodes work, but make commands wait. That time counts like a failover of their groups. */
   slowDown(nodes: readonly Node[]): () => void {
     return this.#list(nodes, this.#slow);
@@ -91,6 +95,11 @@ export class Availability {
       start,
       end,
     );
+  }
+
+  /** For how many ms of the span its own node got entries as fast as a lowered window lets it. */
+  ownThrottledTime({ node, start, end }: Span): number {
+    return this.#down.time([`window to ${node.name}`], start, end);
   }
 
   #list(nodes: readonly Node[], list: Node[]): () => void {
@@ -172,7 +181,7 @@ export class Availability {
   }
 
   poll(): void {
-    const { nodes, groups, lostGroups } = this.#run.fleet;
+    const { nodes, groups, missedGroups } = this.#run.fleet;
     const working = nodes.filter((node) => this.#works(node));
     for (const node of nodes) {
       const { name, machine, server } = node;
@@ -181,13 +190,15 @@ export class Availability {
       this.#down.observe(`log of ${name}`, isLeftBehind(node));
       this.#down.observe(`map of ${name}`, cannotStoreSlotMap(node));
       this.#down.observe(`level of ${name}`, isBelowItsLeader(node));
+      const isThrottled = this.#distant.includes(node) && outrunsWindow(node.group?.leader, node);
+      this.#down.observe(`window to ${name}`, isThrottled);
       this.#down.observe(name, !isUp || this.#lives.get(node) !== machine.lives);
       this.#lives.set(node, machine.lives);
     }
     const leaders = groups.flatMap(({ leader }) => leader ?? []);
     const isCutOff = (a: Node): boolean => leaders.some((b) => !this.#areLinked(a, b));
     this.#down.observe('leaders', leaders.some(isCutOff));
-    for (const group of [...groups, ...lostGroups]) {
+    for (const group of [...groups, ...missedGroups]) {
       const quorum = this.#quorumOf(group, working);
       this.#observe(group, quorum, nodes);
       this.#checkElection(group, quorum);

@@ -2,7 +2,7 @@
 
 import { DISK_LOW, LOG_HANGS, SNAPSHOTS_FAIL } from '../../../../src/replica/space/verdict.ts';
 import { blockingTime } from '../clients/commands.ts';
-import { SCRIPTS } from '../clients/family-scripts.ts';
+import { SCRIPTS, WRITE_SECOND } from '../clients/family-scripts.ts';
 import { DIRECTORY_USER } from '../keys.ts';
 import { isAboveFirstLevel } from '../settings.ts';
 import { asksFormerHolder, isNearlyFull } from './needs.ts';
@@ -23,7 +23,7 @@ const UNSERVED: RegExp = new RegExp(
 /** Milliseconds for which a node waits for the leader of another group, whatever its hold time. */
 const LEAST_HOLD = 2900;
 const CHANGES_DEFINITIONS =
-  /^(ACL (SETUSER|DELUSER|LOAD|\w+ROLE)|(FUNCTION|SCRIPT) (LOAD|DELETE|FLUSH|RESTORE))$/i;
+  /^(ACL (SETUSER|DELUSER|LOAD|\w+ROLE)|(FUNCTION|SCRIPT) (LOAD|DELETE|FLUSH|RESTORE)|FT\.(CREATE|DROPINDEX|ALTER|ALIAS\w+) .*)$/i;
 const LOCKED = /^TRYAGAIN a slot is locked/;
 /** A write has taken effect, and this stands for its reply. */
 export const REPLY_LOST: RegExp =
@@ -127,13 +127,22 @@ export const EXEMPTIONS: readonly Exemption[] = [
   {
     name: 'definition for a group out of reach',
     reason:
-      'A change of users, functions or scripts waits four election timeouts for it (docs/sharding-reference.md).',
+      'A change of users, functions, scripts or indexes waits four election timeouts for it (docs/sharding-reference.md).',
     errors: /^LATE/,
     applies: (trial) =>
       trial.commands.some(([name, what]) => CHANGES_DEFINITIONS.test(`${name} ${what}`)) &&
       trial.run.fleet.groups.length > 1 &&
       (trial.run.availability.wereLeadersApart(trial) || trial.run.needs.wasAnyGroupShort(trial)) &&
       trial.end - trial.start <= trial.allowedTime + 4 * trial.electionTimeout,
+  },
+  {
+    name: 'search while a group lacks a definition',
+    reason: 'A search waits until a group without room has the same indexes (docs/search.md).',
+    errors: /^(LATE|NO-REPLY timeout)/,
+    applies: (trial) =>
+      trial.isStandalone &&
+      trial.commands.some(([name]) => name.startsWith('FT.')) &&
+      trial.run.needs.hadOtherDefinitions(trial),
   },
   {
     name: 'write at a full log',
@@ -289,6 +298,15 @@ export const EXEMPTIONS: readonly Exemption[] = [
       return trial.isExplainedBy(trial.run.availability.throttledTime(awaited, trial));
     },
   },
+  {
+    name: 'small window to the own node',
+    reason:
+      'A node learns from its log of a new slot map, and of a write in doubt (docs/clients.md).',
+    errors: /^(LATE|NO-REPLY timeout)/,
+    applies: (trial) =>
+      (trial.lacksOwnLeader || trial.run.fleet.groups.length > 1) &&
+      trial.isExplainedBy(trial.run.availability.ownThrottledTime(trial)),
+  },
 
   // Limits.
   {
@@ -376,6 +394,7 @@ export const EXEMPTIONS: readonly Exemption[] = [
     reason:
       'On the main port a script cannot wait for a key that it has not declared (docs/one-keyspace.md).',
     errors: LOCKED,
-    applies: ({ isStandalone, words }) => !isStandalone && SCRIPTS.includes(words[1]),
+    applies: ({ isStandalone, words }) =>
+      !isStandalone && [...SCRIPTS, WRITE_SECOND].includes(words[1]),
   },
 ];

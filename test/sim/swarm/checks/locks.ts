@@ -2,6 +2,7 @@ import { Attempt } from '../../../../src/slots/commit/attempt.ts';
 import type { Lock } from '../../../../src/slots/commit/ledger.ts';
 import type { Group } from '../fleet.ts';
 import type { Run } from '../run.ts';
+import { canCall } from './links.ts';
 
 /** Milliseconds in which a coordinator may still trust the last answer of a group that has stopped. */
 const TRUST = 500;
@@ -40,6 +41,8 @@ export class Locks {
     const begun = new WeakSet<object>();
     const begins = ({ id, home, group }: Pick<Lock, 'id' | 'home'> & { group: string }): void => {
       const { now } = this.#run;
+      // A group may have come back since the last poll.
+      if (this.#stoppedAt.has(home)) this.#noteStopped();
       if (now > (this.#stoppedAt.get(home) ?? now) + TRUST) this.#hopeless.add(id);
       if (group !== home) this.#checkRequest(home);
     };
@@ -76,6 +79,16 @@ export class Locks {
   /** Returns the locks of writes that were under way when their deciding group went out of reach. */
   poll(): Lock[] {
     const { fleet, now } = this.#run;
+    this.#noteStopped();
+    if (this.roundTrip > 0) {
+      const lengths = fleet.groups.map(({ leader }) => leader?.server?.groups.locks.count ?? 0);
+      this.#lines.push({ at: now, milliseconds: 2 * this.roundTrip * Math.max(0, ...lengths) });
+    }
+    return fleet.groups.flatMap((group) => this.#inDoubtAt(group));
+  }
+
+  #noteStopped(): void {
+    const { fleet, now } = this.#run;
     const running = fleet.nodes.flatMap(({ machine, members }) =>
       machine.isPaused ? [] : members,
     );
@@ -84,11 +97,6 @@ export class Locks {
       if (2 * length > voters.length) this.#stoppedAt.delete(id);
       else if (!this.#stoppedAt.has(id)) this.#stoppedAt.set(id, now);
     }
-    if (this.roundTrip > 0) {
-      const lengths = fleet.groups.map(({ leader }) => leader?.server?.groups.locks.count ?? 0);
-      this.#lines.push({ at: now, milliseconds: 2 * this.roundTrip * Math.max(0, ...lengths) });
-    }
-    return fleet.groups.flatMap((group) => this.#inDoubtAt(group));
   }
 
   /** Milliseconds that the longest line between these times needs, at two round trips for each waiter. */
@@ -109,6 +117,7 @@ export class Locks {
       const isInReach =
         decider !== undefined &&
         availability.serves(decider, leader) &&
+        (decider === group || canCall(group, decider)) &&
         !(isOld && availability.isSlow(decider, leader));
       if (!isInReach && !isRead && !this.#hopeless.has(id)) this.#inDoubt.add(id);
     }

@@ -2,8 +2,8 @@ import { EMPTY_BYTES } from '../../../../src/keyspace/state.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import type { LogSpace } from '../../../../src/replica/space/log-space.ts';
 import { SNAPSHOTS_FAIL } from '../../../../src/replica/space/verdict.ts';
+import { Catalog } from '../../../../src/server/groups/definitions/recipient.ts';
 import type { Lock } from '../../../../src/slots/commit/ledger.ts';
-import { awaitsIntroduction } from '../../../../src/slots/directory.ts';
 import { rangeAt } from '../../../../src/slots/ranges.ts';
 import { SCRIPTS } from '../clients/family-scripts.ts';
 import type { Result, Words } from '../connection.ts';
@@ -11,6 +11,7 @@ import type { Group, Node } from '../fleet.ts';
 import { slotOf, spreadPrefix, TAGS } from '../keys.ts';
 import { Periods } from '../periods.ts';
 import type { Run } from '../run.ts';
+import { canCall, knows } from './links.ts';
 import { Locks, locksOf } from './locks.ts';
 
 const SLOTS: readonly number[] = TAGS.map(slotOf);
@@ -80,18 +81,20 @@ export class Needs {
   }
 
   poll(): void {
-    const { groups, lostGroups } = this.#run.fleet;
+    const { groups, missedGroups } = this.#run.fleet;
     for (const group of groups) {
       this.#groups.add(group);
       for (const { slot } of group.slots?.state.placement?.rules ?? []) this.#ruleSlots.add(slot);
     }
     this.pollRoom();
     for (const group of this.#groups)
-      this.#periods.observe(`${group.clusterId} full`, hasFullLog(group));
+      this.#periods.observe(`${group.clusterId} full`, hasFullLog(this.#run, group));
+    const isShort = groups.some(({ members }) => members.some(({ space }) => hasShortage(space)));
+    this.#periods.observe('definitions differ', isShort && haveOtherDefinitions(groups));
     const locks = this.locks.poll();
     const known = [
       ...groups,
-      ...lostGroups.filter((lost) => groups.some((one) => knows(one, lost))),
+      ...missedGroups.filter((lost) => groups.some((one) => knows(one, lost))),
     ];
     for (const group of this.#groups)
       this.#periods.observe(`all ${group.clusterId}`, known.includes(group));
@@ -135,6 +138,10 @@ export class Needs {
     return (
       this.#run.conditions.held(['shortage'], start, end) && this.#periods.held(names, start, end)
     );
+  }
+
+  hadOtherDefinitions({ start, end }: { readonly start: number; readonly end: number }): boolean {
+    return this.#periods.held(['definitions differ'], start, end);
   }
 
   of(commands: readonly Words[], { node, start, end, isStandalone }: Result): Needed {
@@ -193,6 +200,11 @@ export class Needs {
   }
 }
 
+function haveOtherDefinitions(groups: readonly Group[]): boolean {
+  const keyspaces = groups.flatMap(({ leader }) => leader?.replica?.keyspace ?? []);
+  return new Set(keyspaces.map((keyspace) => new Catalog(keyspace).digest)).size > 1;
+}
+
 /** Whether a command may use keys that it does not name. */
 function findsKeys(words: Words): boolean {
   const [name, ...rest] = words[0] === 'EVAL' ? words.slice(4) : words;
@@ -210,34 +222,20 @@ function partiesTo(group: Group, slot: number): string[] {
   return [slots.holder(slot) ?? '', ...(isLeaving ? [departure.target] : [])];
 }
 
-export function knows({ slots }: Group, { id }: Group): boolean {
-  return slots?.group(id)?.status === 'active';
-}
-
-/**
- * Whether a group knows another, and the address of one of its members. A restored one takes no calls until
- * a MEET of its own has succeeded.
- */
-export function canCall(group: Group, other: Group): boolean {
-  const hosts = other.nodes.map(({ address }) => address.host);
-  return (
-    knows(group, other) &&
-    !(other.slots && awaitsIntroduction(other.slots.state, other.clusterId)) &&
-    group.slots.group(other.id).nodes.some(({ host }) => hosts.includes(host))
-  );
-}
-
 /** A leader that holds writes without being at work on its own files waits for somebody else, wrongly. */
-export function hasFullLog(group: Group): boolean {
+export function hasFullLog(run: Run, group: Group): boolean {
   const makesRoom = ({ snapshots: { bound, checkpoints, reserve } }: Replica): boolean =>
     bound.holdsWrites &&
     (checkpoints.isBusy || checkpoints.isCompacting || checkpoints.isFailing || reserve.isDraining);
-  return group.members.some(makesRoom) || awaitsFollower(group);
+  return group.members.some(makesRoom) || awaitsFollower(run, group);
 }
 
 /** No majority can commit without a member that delays appends until its log has room. */
-function awaitsFollower({ members, voters }: Group): boolean {
-  const running = members.filter(({ self }) => voters.some(({ id }) => id === self));
+function awaitsFollower({ availability }: Run, { members, voters, nodes }: Group): boolean {
+  const impaired = nodes.filter((node) => availability.isImpaired(node));
+  const running = members
+    .filter(({ self }) => voters.some(({ id }) => id === self))
+    .filter((member) => !impaired.some(({ replica }) => replica === member));
   const full = running.filter(({ snapshots }) => snapshots.appends.count > 0);
   return full.length > 0 && 2 * (running.length - full.length) <= voters.length;
 }

@@ -11,7 +11,8 @@ import { POLL } from '../periods.ts';
 import type { Run } from '../run.ts';
 import { levelOf } from '../settings.ts';
 import { checkUnsharded } from './holders.ts';
-import { canCall, hasFullLog, hasShortage, isNearlyFull, knows } from './needs.ts';
+import { canCall, knows } from './links.ts';
+import { hasFullLog, hasShortage, isNearlyFull } from './needs.ts';
 
 /** Looks at the true state of the cluster: for conditions, for what is unhealthy, and for exits. */
 export class Observer {
@@ -69,7 +70,12 @@ export class Observer {
     const { limit } = member.snapshots.bound;
     if (limit < Number.POSITIVE_INFINITY) {
       if (logBytes(node) <= limit) this.#unbounded.delete(node);
-    } else if (this.#run.conditions.held(['full-disk', 'failing-snapshots'], 0))
+    } else if (
+      this.#run.conditions.held(['full-disk', 'failing-snapshots'], 0) ||
+      // The snapshot that it needs is damaged at the sender.
+      (member.isWitness &&
+        node.group?.nodes.some((one) => one !== node && this.#run.harmed.has(one)))
+    )
       this.#unbounded.add(node);
     if (this.#unbounded.has(node) || logExcess(node) === null) return;
     const excess = logExcess(node, largestEntry(member.store.log));
@@ -97,7 +103,7 @@ export class Observer {
     const counts = groups.map(({ slots, holdsAll }) => {
       if (slots === null) return holdsAll ? SLOTS : 0;
       const { state } = slots;
-      const isStuck = this.#run.fleet.lostGroups.some(({ id }) => id === state.departure?.target);
+      const isStuck = this.#run.fleet.missedGroups.some(({ id }) => id === state.departure?.target);
       return isStuck ? 0 : countSlots(heldBy(state, state.self));
     });
     return counts.reduce((sum, count) => sum + count, 0) < SLOTS;
@@ -148,7 +154,10 @@ export class Observer {
     conditions.observe('full-ledger', groups.some(hasFullLedger));
     conditions.observe('clock-wait', conditions.held(['wrong-clock'], 0) && awaitsClock(groups));
     conditions.observe('memory', nodes.some(isNearlyFull));
-    conditions.observe('full-log', groups.some(hasFullLog));
+    conditions.observe(
+      'full-log',
+      groups.some((group) => hasFullLog(this.#run, group)),
+    );
     // A load outlasts its group's processes, and may be aborted between their start and the next look.
     conditions.observe(
       'load',
@@ -178,10 +187,10 @@ export function isInCluster({ groups }: Fleet, group: Group): boolean {
 }
 
 /** Whether a group waits for a lost one, or does not know a living one. */
-function hasStrangers({ groups, lostGroups }: Fleet): boolean {
+function hasStrangers({ groups, missedGroups }: Fleet): boolean {
   return groups.some(
     (group) =>
-      lostGroups.some((lost) => knows(group, lost)) ||
+      missedGroups.some((lost) => knows(group, lost)) ||
       groups.some((other) => other !== group && !canCall(group, other)),
   );
 }
@@ -248,7 +257,8 @@ function symptomsOf({ nodes, leader }: Group): string[] {
       .map((name) => `${name} differs`),
     servers.some(({ facts }) => facts.evictor.isFull) && 'out of memory',
     servers.some(({ facts }) => facts.lacksReplicas) && 'NOREPLICAS',
-    servers.some(({ dispatcher }) => dispatcher.pause.isOn) && 'CLIENT PAUSE',
+    servers.some(({ dispatcher, isStopping }) => dispatcher.pause.isOn && !isStopping) &&
+      'CLIENT PAUSE',
     Boolean(space?.refusal ?? space?.growthRefusal) && 'MISCONF',
     leader?.replica?.keyspace.isFollowing === true && 'while the cluster follows',
   ].filter((text) => text !== false);

@@ -60,7 +60,9 @@ export class Trial {
   get needsLog(): boolean {
     const isRead = ([name]: Words): boolean =>
       this.node.server?.table.get(name.toLowerCase())?.flags.includes('readonly') === true;
-    return this.run.fleet.groups.length > 1 || !this.commands.every(isRead);
+    const { groups } = this.run.fleet;
+    const isSharded = groups.length > 1 || groups.some(({ slots }) => slots !== null);
+    return isSharded || !this.commands.every(isRead);
   }
 
   get limits(): SmallLimits {

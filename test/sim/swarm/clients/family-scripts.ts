@@ -53,3 +53,6 @@ export const SCRIPTS: readonly string[] = [
    for key, value in pairs(t) do sum = (sum * 31 + value) % 1000003 end
    redis.call('set', 'script:pairs', sum)`,
 ];
+
+/** Writes a key that it has not declared. */
+export const WRITE_SECOND = "return redis.call('SET', ARGV[1], 'x')";

@@ -12,10 +12,10 @@ import { isAboveFirstLevel } from '../settings.ts';
 import { inTransaction } from './commands.ts';
 import { hasSucceeded } from './cross-group/spread.ts';
 import { sendTo } from './direct.ts';
+import { WRITE_SECOND } from './family-scripts.ts';
 import { finalRead, repeat } from './pace.ts';
 
 export const DENIED: RegExp = /^(NOPERM|WRONGPASS|ERR ACL failure|ERR The user executing)/;
-const WRITE_SECOND = "return redis.call('SET', ARGV[1], 'x')";
 /** Milliseconds in which all nodes of a healthy cluster must have the same users. */
 const SPREAD = 20_000;
 
