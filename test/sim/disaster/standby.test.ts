@@ -186,20 +186,23 @@ for (const port of [6379, 6400]) {
   });
 }
 
-t.test('a node that freezes during a first copy delays writes across groups only briefly', async (t) => {
-  const sites = new Sites(SEED, [3, 1], [1]);
-  const { source, simulation } = sites;
-  const frozen = source.groups[0].nodes.find((node) => !node.leads);
-  const client = sites.connect(source);
-  sites.follow(0, frozen.address);
-  const isPaused = () => source.leader(1).server.groups.locks.isPaused;
-  for (let i = 0; i < 20_000 && !isPaused(); i++) source.pass(0.25);
-  t.ok(isPaused());
-  frozen.machine.pause(100_000);
-  const began = simulation.now;
-  t.equal(client.call('MSET', 'a', 1, 'b', 2), 'OK');
-  t.ok(simulation.now - began < 2500, `${simulation.now - began} ms`);
-});
+t.test(
+  'a node that freezes during a first copy delays writes across groups only briefly',
+  async (t) => {
+    const sites = new Sites(SEED, [3, 1], [1]);
+    const { source, simulation } = sites;
+    const frozen = source.groups[0].nodes.find((node) => !node.leads);
+    const client = sites.connect(source);
+    sites.follow(0, frozen.address);
+    const isPaused = () => source.leader(1).server.groups.locks.isPaused;
+    for (let i = 0; i < 20_000 && !isPaused(); i++) source.pass(0.25);
+    t.ok(isPaused());
+    frozen.machine.pause(100_000);
+    const began = simulation.now;
+    t.equal(client.call('MSET', 'a', 1, 'b', 2), 'OK');
+    t.ok(simulation.now - began < 2500, `${simulation.now - began} ms`);
+  },
+);
 
 t.test('a REPLICAOF for each pair of groups makes one standby', async (t) => {
   const sites = new Sites(SEED, [1, 1], [1, 1]);

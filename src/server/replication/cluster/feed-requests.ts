@@ -1,6 +1,12 @@
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { type Ancestor, ancestryOf, isInFeed, limitOfId, missedMoves } from '../../../commands/feed/ancestry.ts';
+import {
+  type Ancestor,
+  ancestryOf,
+  isInFeed,
+  limitOfId,
+  missedMoves,
+} from '../../../commands/feed/ancestry.ts';
 import { sourceTime } from '../../../commands/follow/state.ts';
 import type { LocalReplication } from '../../../commands/load/local-replication.ts';
 import type { RunningFeed } from '../../../replica/feed/feed.ts';
