@@ -69,6 +69,7 @@ export class OverduePops implements Destination {
   }
 
   #popOf({ pending, body }: ProxiedCommand): OverduePop | null {
-    return overduePop(pending.command, decodeCommand(body), pending.waitedUntil(this.#host.now()));
+    const waited = pending.waitedUntil(this.#host.now());
+    return waited <= GRACE ? null : overduePop(pending.command, decodeCommand(body), waited);
   }
 }
