@@ -108,10 +108,11 @@ export function batchRefusal(context: RunContext, part: PartRequest): ErrorReply
   const [step] = part.steps;
   if (step?.command.name !== FOLLOW_PART || keyspace.level < FIFTH_LEVEL) return null;
   const { state, entries } = step.request as GroupPart;
-  // The part overwrites the position, and the group may have lost its files since the head has read it.
-  const isKept = entries.every(({ operation }) => operation.kind !== 'halt');
+  // The batch continues the position that the head group has read here. This group may have been rolled back
+  // since, which the new position would hide. A halt continues nothing, and must always pass.
+  const continues = entries.every(({ operation }) => operation.kind !== 'halt');
   const offset = state?.position?.offset;
-  if (isKept && offset !== undefined && offset !== followState(keyspace)?.position?.offset)
+  if (continues && offset !== undefined && offset !== followState(keyspace)?.position?.offset)
     return new ErrorReply(`${BATCH_FAILS} a group of this standby has missed a write`);
   const items = entries.flatMap((entry) => entry.items);
   const db = state?.position?.db;

@@ -33,7 +33,7 @@ const TOO_LARGE: string =
 
 const MAP_CHANGED: Standing = {
   kind: 'outdated',
-  why: "this cluster's slot map has changed since the source's file was divided",
+  why: "this cluster's slot map has changed since the full synchronization began",
 };
 
 interface Batch {
