@@ -204,6 +204,21 @@ t.test(
   },
 );
 
+t.test('the same holds for a move, which is paused earlier', async (t) => {
+  const sites = new Sites(SEED, [3, 1], [1]);
+  const { source, simulation } = sites;
+  const frozen = source.groups[0].nodes.find((node) => !node.leads);
+  const { moves } = source.leader(1).server.groups;
+  const calls = t.capture(moves, 'pause', moves.pause);
+  sites.follow(0, frozen.address);
+  for (let i = 0; i < 20_000 && calls.calls.length === 0; i++) source.pass(0.05);
+  t.match(calls()[0].args, { 2: false }, 'writes are not paused yet');
+  frozen.machine.pause(100_000);
+  const began = simulation.now;
+  t.equal(source.move(1, 0, '16383'), 'OK');
+  t.ok(simulation.now - began < 3000, `${simulation.now - began} ms`);
+});
+
 t.test('a REPLICAOF for each pair of groups makes one standby', async (t) => {
   const sites = new Sites(SEED, [1, 1], [1, 1]);
   sites.write(...KEYS);

@@ -125,7 +125,7 @@ export class FirstCopy implements ExportedKeys {
     this.#control.read(new Map(requests), (readings) => {
       if (isError(readings)) this.#fail(readings);
       else this.#polled(readings, host.now() - this.#since);
-      if (this.#phase === 'pausing' || this.#phase === 'starting') this.#renewPause();
+      if (this.#isPausing) this.#renewPause();
       const delay = this.#phase === 'running' ? SLOW_POLL : QUICK_POLL;
       if (this.ending === null) this.#timer = host.world.timers.after(delay, () => this.#poll());
     });
@@ -164,14 +164,18 @@ export class FirstCopy implements ExportedKeys {
   #beginPause(phase: 'draining' | 'pausing', waited: number): void {
     this.#phase = phase;
     this.#since += waited;
-    if (phase === 'draining') this.#pause([MAX_DRAINING + SLOW_POLL, 'MOVES']);
+    this.#renewedAt = Number.NEGATIVE_INFINITY;
+  }
+
+  get #isPausing(): boolean {
+    return this.#phase !== 'waiting' && this.#phase !== 'running';
   }
 
   #renewPause(): void {
     const now = this.#setup.host.now();
     if (now - this.#renewedAt < LEASE / 4) return;
     this.#renewedAt = now;
-    this.#pause([LEASE]);
+    this.#pause(this.#phase === 'draining' ? [LEASE, 'MOVES'] : [LEASE]);
   }
 
   #awaitStill(waited: number): void {
@@ -194,7 +198,7 @@ export class FirstCopy implements ExportedKeys {
   }
 
   #resume(): void {
-    if (this.#phase !== 'waiting' && this.#phase !== 'running') this.#pause([0]);
+    if (this.#isPausing) this.#pause([0]);
     this.#phase = 'running';
   }
 
