@@ -309,6 +309,11 @@ function cannotStoreSlotMap(node: Node): boolean {
   );
 }
 
+/** A new leader serves once a majority has all its log, and a lowered window can make that take long. */
+export function takesOverSlowly({ leader, nodes }: Group): boolean {
+  return leader?.replica.servesReads === false && nodes.some((node) => outrunsWindow(leader, node));
+}
+
 /** The leader has as many appends in flight as the scenario allows, and the next one cannot take the rest. */
 function outrunsWindow(leader: Node | undefined, follower: Node): boolean {
   const count = leader?.settings['raft.append-req-max-count'];

@@ -10,6 +10,7 @@ import type { Fleet, Group, Node } from '../fleet.ts';
 import { POLL } from '../periods.ts';
 import type { Run } from '../run.ts';
 import { levelOf } from '../settings.ts';
+import { takesOverSlowly } from './availability.ts';
 import { checkUnsharded } from './holders.ts';
 import { canCall, knows } from './links.ts';
 import { hasFullLog, hasShortage, isNearlyFull } from './needs.ts';
@@ -142,7 +143,7 @@ export class Observer {
     const { groups, nodes } = fleet;
     const replicas = nodes.flatMap(({ replica }) => replica ?? []);
     const lacksMajority = groups.some(({ hasMajority }) => !hasMajority);
-    conditions.observe('outage', lacksMajority);
+    conditions.observe('outage', lacksMajority || groups.some(takesOverSlowly));
     conditions.observe('cold-start', lacksMajority);
     conditions.observe('no-holder', this.#hasGap || hasStrangers(fleet));
     conditions.observe(
