@@ -178,6 +178,8 @@ t.test(
     const watcher = s.client(a);
     pipeline(s.groups[0], watcher, ['WATCH', '{b}missing']);
     s.move(0, 1, SLOT);
+    // The two replies take different connections, and either may arrive first.
+    s.pass(5);
     t.equal(blocked.reply, 'MOVED');
     s.must(s.leader(1), 'SET', '{b}missing', 1);
     s.must(s.leader(1), 'DEL', '{b}missing');

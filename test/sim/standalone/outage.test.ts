@@ -283,8 +283,10 @@ for (const fault of Object.keys(FAULTS)) {
 }
 
 t.test('a transaction that waits for a dead group releases the others meanwhile', async (t) => {
-  const { s, connect, ledger, until } = threeGroups(6);
+  const { s, connect, follower, ledger, until } = threeGroups(6);
   const waiting = connect();
+  // The death shows before the lock does. A decision that had been sent would keep the lock.
+  s.simulation.network.setExtraDelay(s.leader(1).machine.name, follower().machine.name, 20);
   waiting.send('MSET', 'c', 'late', 'a', 'late');
   until(() => ledger(1).hasLocks);
   const endure = FAULTS.killed(s.groups[2].nodes, 1000, (ms) => s.pass(ms));
