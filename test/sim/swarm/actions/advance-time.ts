@@ -9,6 +9,8 @@ import type { Run } from '../run.ts';
 const OF_SEVERAL_MACHINES: readonly string[] = ['clock-step', 'clock-drift', 'upgrade'];
 /** Milliseconds by which the log's time may be ahead of the wall clock and the advances. */
 const MAX_LEAD = 20;
+/** Without a leader it keeps its last rate, which may be off by this much (docs/deploying.md). */
+const MAX_DRIFT = 0.01;
 
 export const ADVANCE_SETTING: Setting = {
   chance: ({ features, settings }) =>
@@ -62,10 +64,11 @@ export const advanceTime: Feature = {
   },
   run: (run, random) => advance(run, anyScale(random, 50, 10_000)),
   check(run) {
+    const drift = run.conditions.held(['outage'], 0) ? MAX_DRIFT * run.now : 0;
     for (const { name, replica } of run.fleet.groups.flatMap(({ leader }) => leader ?? [])) {
       const { keyspace, clock } = replica;
       // Another group's clock that is ahead pulls this one's time along (docs/one-keyspace.md).
-      const isAhead = run.scenario.clocks === 'right' && clock.lead > MAX_LEAD;
+      const isAhead = run.scenario.clocks === 'right' && clock.lead > MAX_LEAD + drift;
       if (keyspace.timeOffset !== totalOf(run) || isAhead)
         run.fail(
           'ttl',

@@ -73,14 +73,19 @@ export class Observer {
       if (logBytes(node) <= limit) this.#unbounded.delete(node);
     } else if (
       this.#run.conditions.held(['full-disk', 'failing-snapshots'], 0) ||
-      // The snapshot that it needs is damaged at the sender.
-      (member.isWitness &&
-        node.group?.nodes.some((one) => one !== node && this.#run.harmed.has(one)))
+      (member.isWitness && this.#cannotFetchSnapshot(node))
     )
       this.#unbounded.add(node);
     if (this.#unbounded.has(node) || logExcess(node) === null) return;
     const excess = logExcess(node, largestEntry(member.store.log));
     if (excess !== null) this.#run.fail('log', excess);
+  }
+
+  /** The node is too slow to receive one in time, or the snapshot is damaged at the sender. */
+  #cannotFetchSnapshot(node: Node): boolean {
+    const { availability, harmed } = this.#run;
+    const senders = node.group?.nodes.filter((one) => one !== node) ?? [];
+    return availability.isImpaired(node) || senders.some((one) => harmed.has(one));
   }
 
   /** A repair must not hide that a node has spoiled its own files, or mistaken a torn write. */

@@ -61,7 +61,7 @@ async function subscribe(run: Run, random: Prng, key: string, at: Node): Promise
   const subscriber = new Subscriber(run, random, key, at);
   const ping = await subscriber.connection.call('PING');
   const { node, isStandalone } = ping;
-  if (hasSucceeded(ping) && node.isVoter && isAtLevelFour(run))
+  if (hasSucceeded(ping) && node.isVoter && hasJoined(node) && isAtLevelFour(run))
     return [Object.assign(subscriber, { node, isStandalone, since: run.now })];
   subscriber.connection.close();
   return [];
@@ -69,6 +69,11 @@ async function subscribe(run: Run, random: Prng, key: string, at: Node): Promise
 
 function isServing({ fleet }: Run, { isVoter, isWitness, machine, group }: Node): boolean {
   return isVoter && !isWitness && !machine.isPaused && isInCluster(fleet, group);
+}
+
+/** A new group is a cluster of its own until it has the slot map, even if the others know it already. */
+function hasJoined({ group }: Node): boolean {
+  return group.slots !== null || group.holdsAll;
 }
 
 /** A node that lags may not know yet that its group has given slots away. */
