@@ -55,6 +55,21 @@ t.test('a restored group is not linked while its original runs', async (t) => {
   t.same([s.call(b, 'GET', '{a}k'), s.call(copy, 'GET', '{a}k')], ['original', null]);
 });
 
+t.test('a subscriber at a restored group hears what was published before the link', async (t) => {
+  const s = sharded(4, [1, 1], ONE_KEYSPACE);
+  const [a, lost] = s.nodes;
+  const backup = await backUp(s, lost);
+  lost.crash('kill');
+  const restored = await restore(s, backup);
+  const subscriber = new PlainClient(s.simulation, restored, restored.address.port);
+  subscriber.call('SUBSCRIBE', 'news');
+  s.must(a, 'PUBLISH', 'news', 'early');
+  s.pass(15_000);
+  t.equal(meet(s, restored, a), 'OK');
+  s.pass(2000);
+  t.same(subscriber.heard, [['message', 'news', 'early']]);
+});
+
 t.test('a group that returns after a restored one has replaced it serves no keys', async (t) => {
   const s = sharded(3, [1, 1, 1], PROXY);
   const [a, other, lost] = s.nodes;

@@ -85,7 +85,7 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   #prefixes: readonly string[] = [];
   #serial = 1;
   #refreshedAt = 0;
-  /** When this node last stood still. */
+  /** When this node last stood still, or lacked the address of a group. */
   #pause = { from: 0, until: 0 };
   readonly #hasStandalonePort: boolean;
 
@@ -136,6 +136,14 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     return otherGroups(view.state).map(({ id }) => id);
   }
 
+  /** A restored group has no addresses of the others until it is linked to them. */
+  get #lacksAddresses(): boolean {
+    const { self, groups = [] } = this.#store.view?.state ?? {};
+    return groups.some(
+      ({ id, status, nodes }) => id !== self && status === 'active' && nodes.length === 0,
+    );
+  }
+
   get isNeeded(): boolean {
     return this.#others.length > 0;
   }
@@ -171,6 +179,8 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     const now = this.#host.now();
     if (now - this.#refreshedAt > this.#host.settings.raftElectionTimeout)
       this.#pause = { from: this.#refreshedAt, until: now };
+    // Those groups are not new when they are linked, and may have published all along.
+    if (this.#lacksAddresses) this.#pause = { from: Number.NEGATIVE_INFINITY, until: now };
     this.#refreshedAt = now;
     const isRelayed = !this.#hasStandalonePort && this.#carried() === 'standalone';
     if (isRelayed || this.#host.pubsub.subscriptions.isEmpty) this.#servesSince = this.#host.now();
