@@ -31,6 +31,7 @@ interface Quorum {
 }
 
 const pathOf = (node: Node, group: Group): string => `${node.name} ${group.clusterId}`;
+const pairOf = (node: Node, other: Node): string => `${node.name} ${other.name}`;
 
 /**
  * Records which node could be served by which group, from the true state of machines, disks and links. A
@@ -45,6 +46,8 @@ export class Availability {
   readonly #impaired: Node[] = [];
   readonly #slow: Node[] = [];
   readonly #distant: Node[] = [];
+  /** By {@link pairOf}. */
+  readonly #unnoticedBreaks: Set<string> = new Set();
   readonly #lives: Map<Node, number> = new Map();
   readonly #terms: Map<Group, number | undefined> = new Map();
   readonly #elections: Map<Group, { readonly among: string; readonly since: number }> = new Map();
@@ -112,18 +115,26 @@ export class Availability {
     };
   }
 
-  /** The connections between two nodes are broken, which is like a failover to the commands on them. */
+  /**
+   * The connections between two nodes are broken, which is like a failover to the commands on them. A node
+   * notices that only when it uses them, which may be when the other one is next elected.
+   */
   disconnect(a: Node, b: Node): void {
-    const isDelayed = this.#distant.includes(a) || this.#distant.includes(b);
     for (const [node, other] of [
       [a, b],
       [b, a],
     ]) {
-      if (other.group?.leader !== other) continue;
-      const end = this.#failovers.begin(pathOf(node, other.group));
-      if (isDelayed) this.#run.simulation.after(RECONNECT_TRIPS * MAX_LAG, end);
-      else end();
+      const isInUse = other.group?.leader === other && this.serves(other.group, node);
+      if (isInUse) this.#reconnect(node, other, RECONNECT_TRIPS);
+      else this.#unnoticedBreaks.add(pairOf(node, other));
     }
+  }
+
+  #reconnect(node: Node, leader: Node, trips: number): void {
+    const end = this.#failovers.begin(pathOf(node, leader.group));
+    const isDelayed = this.#distant.includes(node) || this.#distant.includes(leader);
+    if (isDelayed) this.#run.simulation.after(trips * MAX_LAG, end);
+    else end();
   }
 
   /** A node can install a small snapshot between two polls. */
@@ -272,6 +283,9 @@ export class Availability {
       this.#failovers.observe(`slow ${path}`, isSlow || this.#slow.includes(node));
       this.#down.observe(`distant ${path}`, isDistant || this.#distant.includes(node));
       if (!isInReach || isSteady) this.#down.observe(path, !isInReach);
+      // The node opens its proxy link only after the new leader's own link has told it who leads.
+      if (isSteady && this.#unnoticedBreaks.delete(pairOf(node, leader)))
+        this.#reconnect(node, leader, 2 * RECONNECT_TRIPS);
     }
   }
 
