@@ -64,7 +64,7 @@ export const advanceTime: Feature = {
   },
   run: (run, random) => advance(run, anyScale(random, 50, 10_000)),
   check(run) {
-    const drift = run.conditions.held(['outage'], 0) ? MAX_DRIFT * run.now : 0;
+    const drift = MAX_DRIFT * run.conditions.time(['outage'], 0, run.now);
     for (const { name, replica } of run.fleet.groups.flatMap(({ leader }) => leader ?? [])) {
       const { keyspace, clock } = replica;
       // Another group's clock that is ahead pulls this one's time along (docs/one-keyspace.md).
