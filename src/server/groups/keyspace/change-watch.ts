@@ -85,8 +85,9 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   #prefixes: readonly string[] = [];
   #serial = 1;
   #refreshedAt = 0;
-  /** When this node last stood still, or lacked the address of a group. */
+  /** When this node last stood still. */
   #pause = { from: 0, until: 0 };
+  #lackedAddressesAt = Number.NEGATIVE_INFINITY;
   readonly #hasStandalonePort: boolean;
 
   constructor(host: GroupsHost, store: SlotStore, links: GroupLinks, carried: () => WatchedPorts) {
@@ -172,6 +173,8 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   get #knownUntil(): number {
     const lag = ELECTIONS * this.#host.settings.raftElectionTimeout;
     const now = this.#host.now();
+    // The groups that a restored one is linked to are not new, and may have published all along.
+    if (now - this.#lackedAddressesAt < lag) return Number.NEGATIVE_INFINITY;
     return (now - this.#pause.until < lag ? this.#pause.from : now) - lag;
   }
 
@@ -179,8 +182,7 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     const now = this.#host.now();
     if (now - this.#refreshedAt > this.#host.settings.raftElectionTimeout)
       this.#pause = { from: this.#refreshedAt, until: now };
-    // Those groups are not new when they are linked, and may have published all along.
-    if (this.#lacksAddresses) this.#pause = { from: Number.NEGATIVE_INFINITY, until: now };
+    if (this.#lacksAddresses) this.#lackedAddressesAt = now;
     this.#refreshedAt = now;
     const isRelayed = !this.#hasStandalonePort && this.#carried() === 'standalone';
     if (isRelayed || this.#host.pubsub.subscriptions.isEmpty) this.#servesSince = this.#host.now();
