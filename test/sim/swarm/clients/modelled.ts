@@ -45,6 +45,10 @@ const NOT_MODELLED =
 const TELLS_TIME = /^(h?p?ttl|h?p?expiretime|xinfo|xpending|xreadgroup)/i;
 const COMPARABLE_MS = 55_000;
 
+/** A move between groups whose clocks differ keeps a key's TTL, and so shifts its deadline. */
+const comparesDeadlines = ([name, ...rest]: Words): boolean =>
+  /^h?p?expire(at)?$/i.test(name) && rest.some((word) => /^(gt|lt)$/i.test(word));
+
 /** The keys of one client, from one unknown outcome to the next. */
 class Owned {
   readonly prefix: string;
@@ -88,7 +92,8 @@ function agrees(run: Run, asked: readonly Words[], got: Decoded, expected: Decod
     run.state(newAdvances).length > 0 ||
     run.conditions.held(['wrong-clock'], 0);
   const same = (words: Words, a: Decoded, b: Decoded): boolean =>
-    sameReply(words, a, b) || (TELLS_TIME.test(words[0]) && isFarFromModel);
+    sameReply(words, a, b) ||
+    (isFarFromModel && (TELLS_TIME.test(words[0]) || comparesDeadlines(words)));
   if (asked.length === 1) return same(asked[0], got, expected);
   const [ours, theirs] = [got.items ?? [got], expected.items ?? [expected]];
   return ours.length === theirs.length && ours.every((one, i) => same(asked[i], one, theirs[i]));
