@@ -55,7 +55,7 @@ t.test('a restored group is not linked while its original runs', async (t) => {
   t.same([s.call(b, 'GET', '{a}k'), s.call(copy, 'GET', '{a}k')], ['original', null]);
 });
 
-t.test('a subscriber at a restored group hears what was published before the link', async (t) => {
+t.test('a restored group disconnects its subscribers when it is linked', async (t) => {
   const s = sharded(4, [1, 1], ONE_KEYSPACE);
   const [a, lost] = s.nodes;
   const backup = await backUp(s, lost);
@@ -67,7 +67,12 @@ t.test('a subscriber at a restored group hears what was published before the lin
   s.pass(15_000);
   t.equal(meet(s, restored, a), 'OK');
   s.pass(2000);
-  t.same(subscriber.heard, [['message', 'news', 'early']]);
+  t.ok(subscriber.isClosed, 'since it has missed a message');
+  const again = new PlainClient(s.simulation, restored, restored.address.port);
+  again.call('SUBSCRIBE', 'news');
+  s.must(a, 'PUBLISH', 'news', 'late');
+  s.pass(2000);
+  t.same([...subscriber.heard, ...again.heard], [['message', 'news', 'late']]);
 });
 
 t.test('a group that returns after a restored one has replaced it serves no keys', async (t) => {

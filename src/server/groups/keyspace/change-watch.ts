@@ -87,7 +87,8 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   #refreshedAt = 0;
   /** When this node last stood still. */
   #pause = { from: 0, until: 0 };
-  #lackedAddressesAt = Number.NEGATIVE_INFINITY;
+  /** The groups without an address. A restored group knows none until it is linked. */
+  #unlinked: readonly string[] = [];
   readonly #hasStandalonePort: boolean;
 
   constructor(host: GroupsHost, store: SlotStore, links: GroupLinks, carried: () => WatchedPorts) {
@@ -137,14 +138,6 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     return otherGroups(view.state).map(({ id }) => id);
   }
 
-  /** A restored group has no addresses of the others until it is linked to them. */
-  get #lacksAddresses(): boolean {
-    const { self, groups = [] } = this.#store.view?.state ?? {};
-    return groups.some(
-      ({ id, status, nodes }) => id !== self && status === 'active' && nodes.length === 0,
-    );
-  }
-
   get isNeeded(): boolean {
     return this.#others.length > 0;
   }
@@ -173,8 +166,6 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   get #knownUntil(): number {
     const lag = ELECTIONS * this.#host.settings.raftElectionTimeout;
     const now = this.#host.now();
-    // The groups that a restored one is linked to are not new, and may have published all along.
-    if (now - this.#lackedAddressesAt < lag) return Number.NEGATIVE_INFINITY;
     return (now - this.#pause.until < lag ? this.#pause.from : now) - lag;
   }
 
@@ -182,8 +173,8 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     const now = this.#host.now();
     if (now - this.#refreshedAt > this.#host.settings.raftElectionTimeout)
       this.#pause = { from: this.#refreshedAt, until: now };
-    if (this.#lacksAddresses) this.#lackedAddressesAt = now;
     this.#refreshedAt = now;
+    this.#noticeLinks();
     const isRelayed = !this.#hasStandalonePort && this.#carried() === 'standalone';
     if (isRelayed || this.#host.pubsub.subscriptions.isEmpty) this.#servesSince = this.#host.now();
     const others = this.#others;
@@ -214,6 +205,17 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
       if (!link.isReady && link.readyAt < limit) inCluster.forget(group);
     }
     this.#settle();
+  }
+
+  /** A group that gets an address is not new, and may have published all along. */
+  #noticeLinks(): void {
+    const { self, groups = [] } = this.#store.view?.state ?? {};
+    const unlinked = groups
+      .filter(({ id, status, nodes }) => id !== self && status === 'active' && nodes.length === 0)
+      .map(({ id }) => id);
+    const linked = this.#unlinked.find((group) => !unlinked.includes(group));
+    this.#unlinked = unlinked;
+    if (linked !== undefined) this.#missed(`this restored group had no link to group ${linked}`);
   }
 
   #settle(): void {
