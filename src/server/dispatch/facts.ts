@@ -27,6 +27,7 @@ const TELL_LIMIT_INTERVAL = 60_000;
 interface FactsHost extends Shared, MinReplicasHost, Pick<EvictorHost, 'backpressure'> {
   readonly table: CommandTable;
   readonly access: GateFacts['access'];
+  readonly groups: { readonly store: { readonly isAwaited: boolean } };
   /** Clients of other nodes. */
   readonly relayed: ReadonlySet<Session>;
 }
@@ -85,10 +86,14 @@ export class NodeFacts implements GateFacts {
   }
 
   isForOtherGroups(command: Command, session: Session, args: Args): boolean {
-    const slots = this.#server.node.replica?.keyspace.slots;
-    if (!slots || command.kind === 'read' || session.transport.kind === 'own') return false;
+    const { node, groups } = this.#server;
+    const slots = node.replica?.keyspace.slots;
+    // Without its map a follower holds the write or hands it to its leader, and it is checked again then.
+    const awaitsMap = groups.store.isAwaited && node.replica?.isLeader !== true;
+    if (!(slots || awaitsMap) || command.kind === 'read' || session.transport.kind === 'own')
+      return false;
     const keys = keysOfCommand(command, args, session.transaction?.db ?? session.db);
-    return keys.length > 0 && !keys.some(({ db, key }) => slots.serves(slots.slotOf(db, key)));
+    return keys.length > 0 && !keys.some(({ db, key }) => slots?.serves(slots.slotOf(db, key)));
   }
 
   get areAllGroupsFull(): boolean {

@@ -30,7 +30,7 @@ export interface GateFacts {
   readonly lacksReplicas: boolean;
   readonly scriptPolicy: { refusal(canWait: boolean): ErrorReply | null };
   isInternal(command: Command): boolean;
-  /** Whether a client's command has keys, and other groups hold all of them. */
+  /** Whether a client's command has keys, and this node knows none of them to be in its sharded group. */
   isForOtherGroups(command: Command, session: Session, args: Args): boolean;
   /** The groups share a `maxmemory` that even an empty dataset exceeds, as when a test provokes OOM. */
   readonly areAllGroupsFull: boolean;

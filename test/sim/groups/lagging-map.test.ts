@@ -97,3 +97,25 @@ t.test('nodes whose disks are full find slots that other groups have moved', asy
     t.equal(s.view(node).holder(15495), s.id(2), 'its own map is the old one');
   }
 });
+
+t.test('a full node without its map refuses no write for another group', async (t) => {
+  const s = sharded(1, [3, 1], STANDALONE);
+  const { nodes } = s.groups[0];
+  const restartFull = (node) => {
+    node.restart();
+    s.pass(100);
+    node.server.config.supply('maxmemory', '1');
+  };
+  for (const node of nodes) node.crash('kill');
+  restartFull(nodes[0]);
+  const [foreign, own] = ['a', 'b'].map((key) => {
+    const client = new PlainClient(s.simulation, nodes[0]);
+    client.send('INCR', key);
+    return client;
+  });
+  s.pass(200);
+  for (const node of nodes.slice(1)) restartFull(node);
+  s.pass(5000);
+  t.same(foreign.heard, [1]);
+  t.match(own.heard, [/^-OOM/], 'unlike one for its own group');
+});
