@@ -44,7 +44,7 @@ export interface GateFacts {
   };
 }
 
-// A gate returns null if the command passes. Gates read flags, never names.
+// A gate returns null if the command passes. Gates read flags, and names only where no flag fits.
 
 function authenticated(command: Command, session: Session): ErrorReply | null {
   if (session.authenticated || command.flags.includes('no_auth')) return null;

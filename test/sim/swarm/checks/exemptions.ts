@@ -1,4 +1,4 @@
-/** The one list of reasons for which a client's command may fail or be late. */
+/** The reasons for which any command may fail or be late. A client adds its own errors with `expects`. */
 
 import { DISK_LOW, LOG_HANGS, SNAPSHOTS_FAIL } from '../../../../src/replica/space/verdict.ts';
 import { blockingTime } from '../clients/commands.ts';
