@@ -14,7 +14,7 @@ import { drawTimeline } from './latency/timeline-chart.ts';
 /**
  * Tail latency of the web mix, beside Redis 8 with `appendfsync always`. Requests are sent on schedule from a
  * new cluster's first one, and count from when they were due.
- * CONTRIBUTING.md lists the parts and their options.
+ * README.md in this folder lists the parts and their options.
  */
 const ALL_PARTS = ['first', 'failover', 'later', 'timeline'];
 const PARTS: string[] = listFrom('PARTS', ALL_PARTS);

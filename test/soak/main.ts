@@ -1,4 +1,4 @@
-/** `make soak`: three real nodes under mixed load and faults. CONTRIBUTING.md says what it checks. */
+/** `make soak`: three real nodes under mixed load and faults. test/README.md says what it checks. */
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { countFrom } from '../../bench/compare/sides.ts';

@@ -1,4 +1,4 @@
-/** `make swarm`: see CONTRIBUTING.md. */
+/** `make swarm`: see README.md in this folder. */
 
 import { readFileSync, writeSync } from 'node:fs';
 import { parseArgs } from 'node:util';

@@ -9,7 +9,12 @@ const files = ['docs', 'src', 'raftlog'].flatMap((folder) =>
     (file) => `${folder}/${file}`,
   ),
 );
-const pages = [...readdirSync(inCheckout('.')), ...files].filter((file) => file.endsWith('.md'));
+const pages = [
+  ...[...readdirSync(inCheckout('.')), ...files].filter((file) => file.endsWith('.md')),
+  ...['bench', 'test', 'test/sim/swarm', 'test/system/releases', 'tools'].map(
+    (folder) => `${folder}/README.md`,
+  ),
+];
 
 function anchorOf(heading: string): string {
   return heading
