@@ -63,16 +63,16 @@ check() {
   if [ -e .tap/failures ]; then mapfile -t -O "${#failures[@]}" failures <.tap/failures; fi
   if [ "$status" != 0 ]; then
     failures+=("FAILED make $target")
-    # A target that fails without a failed assertion counts as one failure.
+    # A target that fails without a failed test counts as one failure.
     [ "$fail" != 0 ] || fail=1
   fi
-  passed=$((passed + pass)) failed=$((failed + fail)) skipped=$((skipped + ${skip:-0}))
+  passed=$((passed + pass)) failed=$((failed + fail)) skipped=$((skipped + skip))
 }
 
 # Whoever sees only the end of the output learns what failed.
 conclude() {
   [ ${#failures[@]} = 0 ] || printf '%s\n' "${failures[@]}"
-  echo "Finished in $SECONDS seconds, $skipped skipped"
-  echo "$passed passed, $failed failed"
+  echo "Finished in $SECONDS seconds"
+  echo "$passed passed, $failed failed, $skipped skipped"
   [ "$failed" = 0 ]
 }

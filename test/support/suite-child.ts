@@ -4,6 +4,7 @@ import { inspect } from 'node:util';
 import type { TestBase } from 'tap';
 import { setCompilerFlags, USUAL_FLAGS } from '../../src/world/service/compiler-flags.ts';
 import { recordCoverage } from './coverage/lines.ts';
+import { TestCounter } from './runner/test-count.ts';
 import { importUntrackedTap, runningTest } from './runner/untracked-tap.ts';
 import './strict-same.ts';
 import type { Order, Outcome, Report } from './suite-process.ts';
@@ -14,6 +15,7 @@ if (isRewritten) await import('../sim/shipped/rewrite.ts');
 
 /** The inside of a {@link SuiteProcess}: runs the test files that it is sent, one at a time. */
 let file: TestBase;
+let counter: TestCounter;
 let reportedCpuSeconds = 0;
 let fileTimeout = 0;
 const saveCoverage = recordCoverage();
@@ -47,6 +49,7 @@ process.on('message', ({ path, seconds }: Order) => {
   const load = (): Promise<unknown> => import(pathToFileURL(path).href);
   fileTimeout = seconds * 1000;
   file = new Test({ name: path, cb: load, timeout: fileTimeout });
+  counter = new TestCounter(file.parser);
   file.resume();
   file.runMain(() => {
     file.setTimeout(0);
@@ -80,15 +83,25 @@ function say(report: Report): void {
 process.on('disconnect', () => process.exit());
 
 function outcome(): Outcome {
-  const { pass, fail } = file.counts;
   const failures = file.lists.fail.map(({ fullname, diag }) => fullname + details(diag));
-  if (fail === 0 && !file.passing()) failures.push(`${file.name} failed outside of its assertions`);
+  const { passed, failed } = counter.count();
+  if (failures.length === 0 && (failed > 0 || !file.passing()))
+    failures.push(`${file.name} failed outside of its assertions`);
   const cpuSeconds = totalCpuSeconds() - reportedCpuSeconds;
   reportedCpuSeconds += cpuSeconds;
-  const skips = file.lists.skip.map(
-    ({ fullname, skip }) => `${fullname}: ${skip === true ? 'no reason is given' : skip}`,
-  );
-  return { passed: pass, skips, failures, cpuSeconds, heapBytes: process.memoryUsage().heapUsed };
+  const skips = [...file.lists.skip, ...file.lists.todo].map(({ fullname, skip, todo }) => {
+    const reason = skip || todo;
+    return `${fullname}: ${reason === true ? 'no reason is given' : reason}`;
+  });
+  return {
+    passed,
+    // A failure that belongs to no test, such as a bailout, counts for the file.
+    failed: Math.max(failed, Math.min(failures.length, 1)),
+    skips,
+    failures,
+    cpuSeconds,
+    heapBytes: process.memoryUsage().heapUsed,
+  };
 }
 
 function totalCpuSeconds(): number {

@@ -8,11 +8,13 @@ export interface Order {
   readonly seconds: number;
 }
 
-/** Assertions of a file, and what failed as text. */
+/** The tests of a file, as `runner/test-count.ts` counts them. */
 export interface Outcome {
   readonly passed: number;
+  readonly failed: number;
   /** The name of each skipped test, and why. */
   readonly skips: readonly string[];
+  /** A report of each failed assertion. A failed test may have several. */
   readonly failures: readonly string[];
   /** On Linux this includes the processes that the file started and that have ended. */
   readonly cpuSeconds: number;
@@ -86,7 +88,7 @@ export class SuiteProcess {
     const child = this.#child;
     const limit = order.seconds * PATIENCE;
     let end = 'ended its process';
-    let outcome: Outcome = { passed: 0, skips: [], failures: [], cpuSeconds: 0 };
+    let outcome: Outcome = { passed: 0, failed: 0, skips: [], failures: [], cpuSeconds: 0 };
     const stop = (): void => {
       end = `was still busy after ${limit} seconds`;
       child.kill('SIGTERM');
@@ -114,7 +116,7 @@ export class SuiteProcess {
           ...outcome.failures,
           `${order.path} ${end}: ${signal ?? `exit code ${code}`}`,
         ];
-        outcome = { ...outcome, failures };
+        outcome = { ...outcome, failed: outcome.failed + 1, failures };
         finish();
       });
       // If that fails the process has ended, which is heard of above.

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import { compiled } from '../checkout.ts';
+import { compiled, inCheckout } from '../checkout.ts';
 import { readCoverage } from './coverage/lines.ts';
 
 // Ten processes are started, and some are only given up after twice their two seconds.
@@ -38,7 +38,7 @@ function suite(
 
 const PASSES = "t.test('passes', async (t) => t.ok(true));";
 
-t.test('assertions of all files are counted', async (t) => {
+t.test('tests of all files are counted', async (t) => {
   const { code, output } = suite(t, {
     'a.js': `${PASSES} ${PASSES}`,
     'b.js':
@@ -47,6 +47,42 @@ t.test('assertions of all files are counted', async (t) => {
   });
   t.equal(code, 0);
   t.match(output, /^4 passed, 0 failed, 1 skipped$/m);
+  t.match(output, /^ .* CPU +2 tests {2}a\.js$/m);
+});
+
+t.test('a test counts once, and a group or a file only for what it asserts itself', async (t) => {
+  const { output } = suite(t, {
+    'many.js': "t.test('many', async (t) => { for (let i = 0; i < 50; i++) t.ok(true); });",
+    'group.js': `t.test('group', async (t) => { ${PASSES} ${PASSES} });`,
+    'top-level.js': `t.ok(1); t.ok(2); ${PASSES} t.ok(3);`,
+    'empty.js': "t.test('does not throw', async () => {});",
+    'same-name.js':
+      "t.test('a', async (t) => { await t.test('b', async () => {}); t.pass('b'); });",
+    'odd-name.js':
+      "t.test('group', async (t) => { t.test(' a # b \\\\ c\\n', async (t) => t.ok(1)); });",
+  });
+  t.match(output, /^9 passed, 0 failed, 0 skipped$/m);
+});
+
+t.test('a test fails once, and its parent does not fail with it', async (t) => {
+  const { output } = suite(t, {
+    'twice.js': "t.test('twice', async (t) => { t.ok(true); t.fail('one'); t.fail('two'); });",
+    'inner.js': `t.test('group', async (t) => { t.test('fails', async (t) => t.fail()); ${PASSES} });`,
+    'parent.js': `t.test('parent', async (t) => { await ${PASSES} throw new Error('own'); });`,
+    'top-level.js': "t.ok(true); t.fail('one'); t.fail('two');",
+  });
+  t.match(output, /^2 passed, 4 failed, 0 skipped$/m);
+  t.equal(output.match(/^FAILED /gm)?.length, 6);
+});
+
+t.test('a skipped test counts once, however it is skipped', async (t) => {
+  const { output } = suite(t, {
+    'group.js': "t.test('group', async (t) => { t.test('inner', { skip: 'why' }, () => {}); });",
+    'plan.js': "t.test('plans nothing', (t) => t.plan(0, 'why'));",
+    'assertion.js': "t.test('gives up', async (t) => t.pass('compares', { skip: 'why' }));",
+    'later.js': "t.test('later', { todo: true }, () => {});",
+  });
+  t.match(output, /^0 passed, 0 failed, 4 skipped$/m);
 });
 
 t.test('a failure names file, test and assertion, and shows the difference', async (t) => {
@@ -57,7 +93,7 @@ t.test('a failure names file, test and assertion, and shows the difference', asy
   t.equal(code, 1);
   t.match(output, /^FAILED fails\.js > sums > one and one$/m);
   t.match(output, /^ +-3\n +\+2$/m);
-  t.match(output, /^1 passed, 1 failed$/m);
+  t.match(output, /^1 passed, 1 failed, 0 skipped$/m);
 });
 
 t.test('t.same tells types apart at any depth, in every file', async (t) => {
@@ -73,7 +109,8 @@ t.test('t.same tells types apart at any depth, in every file', async (t) => {
       });
       t.same([1, NaN, new (class { a = 'b' })()], [1, NaN, { a: 'b' }]);`,
   });
-  t.match(output, /^1 passed, 7 failed$/m);
+  t.equal(output.match(/^FAILED types\.js > differ/gm)?.length, 7);
+  t.match(output, /^1 passed, 1 failed, 0 skipped$/m);
 });
 
 t.test('a file has a teardown and a time of its own', async (t) => {
@@ -84,7 +121,7 @@ t.test('a file has a teardown and a time of its own', async (t) => {
     'b.js': "t.test('is closed', async (t) => t.not(globalThis.open, true));",
     'c.js': "t.test('is closed', async (t) => t.not(globalThis.open, true));",
   });
-  t.match(output, /^3 passed, 0 failed$/m);
+  t.match(output, /^3 passed, 0 failed, 0 skipped$/m);
 });
 
 t.test('whatever a file does, it is named, and those behind it are run', async (t) => {
@@ -95,6 +132,8 @@ t.test('whatever a file does, it is named, and those behind it are run', async (
     'throws-at-last.js': `${PASSES} setTimeout(() => { throw new Error('last'); }, 100);`,
     'rejects.js':
       "t.test('rejects', () => { Promise.reject(null); return new Promise((r) => setTimeout(r)); });",
+    'bails-out.js': "t.bailout('enough');",
+    'bails-out-inside.js': "t.test('bails out', async (t) => t.bailout('enough'));",
     'exits.js': "t.test('exits', () => process.exit(0));",
     'dies.js': "t.test('dies', () => process.kill(process.pid, 'SIGKILL'));",
     'plans.js': "t.test('plans', (t) => { t.plan(2); t.ok(true); });",
@@ -112,6 +151,8 @@ t.test('whatever a file does, it is named, and those behind it are run', async (
   t.equal(code, 1);
   for (const name of Object.keys(broken)) t.match(output, new RegExp(`^FAILED ${name}`, 'm'), name);
   t.notMatch(output, /FAILED behind/);
+  const [, failed] = /^\d+ passed, (\d+) failed, 0 skipped$/m.exec(output) ?? [];
+  t.ok(Number(failed) >= Object.keys(broken).length, 'each counts as failed');
   t.match(output, /^The slowest, in seconds:\n +\d/m);
 });
 
@@ -131,8 +172,21 @@ t.test(
     t.match(suite(t, files), { code: 0, output: /^SKIPPED a\.js > compares: no Redis$/m });
     const strict = suite(t, files, { NO_SKIPS: 'yes' });
     t.match(strict, { code: 1, output: /^FAILED a\.js > compares: no Redis \(skipped\)$/m });
+    t.match(strict.output, /^1 passed, 1 failed, 0 skipped$/m);
   },
 );
+
+t.test("CI's last line sums the summaries, and a target that fails without one", async (t) => {
+  const script = `set -eu; source "$1"; mkdir .tap
+    says() { echo "$1" >.tap/summary; return "$2"; }
+    check a says '3 passed, 0 failed, 1 skipped' 0
+    check b says '4 passed, 2 failed, 2 skipped' 1
+    check c false
+    conclude`;
+  const words = ['-c', script, 'bash', inCheckout('.ci/common.sh')];
+  const { status, stdout } = spawnSync('bash', words, { cwd: t.testdir(), encoding: 'utf8' });
+  t.same([status, stdout.split('\n').at(-2)], [1, '7 passed, 3 failed, 3 skipped']);
+});
 
 t.test('coverage counts the lines of sources that any file has run', async (t) => {
   const source = 'export function sign(n) {\n  if (n < 0) {\n    return -1;\n  }\n  return 1;\n}\n';

@@ -26,6 +26,7 @@ import { type Outcome, SuiteProcess } from './suite-process.ts';
  *     --record            writes the files' CPU times to test/costs.json, if all pass
  *     --jobs N            files that compute at once, and files that wait at once; default: the cores
  *
+ * The last line counts tests, not assertions: `N passed, N failed, N skipped`.
  * With NO_SKIPS=yes in the environment, a skipped test fails. With COVERAGE=folder, see `coverage/`.
  */
 const PROGRESS_SECONDS = process.stdout.isTTY ? 5 : 20;
@@ -76,6 +77,7 @@ const seconds = Number(values.time);
 const begin = performance.now();
 const running = new Set<string>();
 const took = new Map<string, Times>();
+const testsIn = new Map<string, number>();
 const total = { passed: 0, failed: 0 };
 const skipLines: string[] = [];
 const failureLines: string[] = [];
@@ -104,6 +106,7 @@ async function work(queue: string[], isBackground: boolean, job: number): Promis
     running.add(file);
     const outcome = await runner.run({ path: file, seconds }, isListed(LINGERING, file));
     count(outcome);
+    testsIn.set(file, outcome.passed + outcome.failed + outcome.skips.length);
     running.delete(file);
     took.set(file, { wall: (performance.now() - start) / 1000, cpu: outcome.cpuSeconds });
     if (!alone) shared.delete(isRewritten);
@@ -123,11 +126,11 @@ async function runAll(some: readonly string[]): Promise<void> {
   );
 }
 
-function count({ passed, skips, failures: reports }: Outcome): void {
-  const failed = reports.map(withSourceLines);
-  const failures = maySkip ? failed : [...failed, ...skips.map((skip) => `${skip} (skipped)`)];
+function count({ passed, failed, skips, failures: reports }: Outcome): void {
+  const located = reports.map(withSourceLines);
+  const failures = maySkip ? located : [...located, ...skips.map((skip) => `${skip} (skipped)`)];
   total.passed += passed;
-  total.failed += failures.length;
+  total.failed += failed + (maySkip ? 0 : skips.length);
   if (maySkip) skipLines.push(...skips.map((skip) => `SKIPPED ${skip}`));
   for (const failure of failures) {
     console.log(`\nFAILED ${failure}`);
@@ -150,7 +153,8 @@ function summarize(): void {
   const slowest = [...took].sort(([, a], [, b]) => b.wall - a.wall).slice(0, SLOWEST);
   console.log('\nThe slowest, in seconds:');
   for (const [file, { wall, cpu }] of slowest) {
-    console.log(`${wall.toFixed(1).padStart(7)} wall ${cpu.toFixed(1).padStart(6)} CPU  ${file}`);
+    const times = `${wall.toFixed(1).padStart(7)} wall ${cpu.toFixed(1).padStart(6)} CPU`;
+    console.log(`${times} ${String(testsIn.get(file)).padStart(4)} tests  ${file}`);
   }
   for (const [file, { cpu }] of took) {
     if (values.set === 'quick' && cpu > SURPRISING_SECONDS && cost(file) === 0)
@@ -158,9 +162,7 @@ function summarize(): void {
   }
   console.log(`${files.length} files in ${elapsed()} seconds`);
   for (const line of skipLines) console.log(line);
-  const { passed, failed } = total;
-  const skipped = skipLines.length;
-  const summary = `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`;
+  const summary = `${total.passed} passed, ${total.failed} failed, ${skipLines.length} skipped`;
   console.log(summary);
   mkdirSync('.tap', { recursive: true });
   writeFileSync(SUMMARY, `${summary}\n`);
