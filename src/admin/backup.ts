@@ -1,5 +1,6 @@
 import { addressText, parseAddress } from '../base/address.ts';
 import { messageOf } from '../base/message-of.ts';
+import { UNWRITABLE_TEXT } from '../base/protocol-texts.ts';
 import { NO_TIMEOUT } from '../client/connection.ts';
 import type { SetPart } from '../replica/snapshot/store/meta.ts';
 import { splitEntries } from '../replica/snapshot/transfer/frames.ts';
@@ -128,7 +129,7 @@ class BackupRun {
     } catch (error) {
       writer.abort();
       if (error instanceof AdminError) throw error;
-      throw new AdminError(`${this.#path} cannot be written: ${messageOf(error)}`);
+      throw new AdminError(`${this.#path} ${UNWRITABLE_TEXT}: ${messageOf(error)}`);
     }
     await client.call(['RAFT.BACKUP', 'END']).catch(() => {});
     this.#sayDone(facts, writer.bytes);
@@ -146,7 +147,7 @@ class BackupRun {
     try {
       return new BackupWriter(this.#tools.world.files, this.#path, head);
     } catch (error) {
-      throw new AdminError(`${this.#path} cannot be written: ${messageOf(error)}`);
+      throw new AdminError(`${this.#path} ${UNWRITABLE_TEXT}: ${messageOf(error)}`);
     }
   }
 

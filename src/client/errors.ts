@@ -1,4 +1,14 @@
 import { splitAddress } from '../base/address.ts';
+import {
+  IS_WITNESS_TEXT,
+  LOSES_QUORUM_TEXT,
+  NOT_LEADER_TEXT,
+  ONE_VOTING_CHANGE_TEXT,
+  STILL_ANSWERS_TEXT,
+  TRANSFERRING_TEXT,
+  TRY_AGAIN_TEXT,
+  WITNESS_TEXT,
+} from '../base/protocol-texts.ts';
 import { ErrorReply } from '../resp/reply.ts';
 import type { Address } from '../world/world.ts';
 
@@ -16,15 +26,19 @@ const OUTCOMES: readonly (readonly [RegExp, Outcome])[] = [
   [/^TIMEOUT /, 'unknown'],
   // An election, a node that starts or joins, or another group at this address.
   [/^(CLUSTERDOWN|NOTLEADER|NOLEADER|LOADING|NOCLUSTER|WRONGGROUP|TRYAGAIN)\b/, 'not-run'],
-  [/^ERR (try again|not leader|leader transfer is in progress)$/, 'not-run'],
+  [new RegExp(`^ERR (${TRY_AGAIN_TEXT}|${NOT_LEADER_TEXT}|${TRANSFERRING_TEXT})$`), 'not-run'],
   // Writes are refused until a disk has room, or followers are back.
   [/^(MISCONF|NOREPLICAS) /, 'not-run'],
   // A change of members waits for another change, or until a member is seen to be up or down.
-  [/^ERR (one voting change only$|.*, and it answers: |.* would lose the quorum)/, 'not-run'],
+  [
+    new RegExp(`^ERR (${ONE_VOTING_CHANGE_TEXT}$|.*${STILL_ANSWERS_TEXT}|.* ${LOSES_QUORUM_TEXT})`),
+    'not-run',
+  ],
 ];
 
-const FOREIGN =
-  /^(NOAUTH|WRONGPASS|NOPERM|DENIED|ERR (AUTH|unknown command|(this node is )?a witness))/;
+const FOREIGN = new RegExp(
+  `^(NOAUTH|WRONGPASS|NOPERM|DENIED|ERR (AUTH|unknown command|${WITNESS_TEXT}|${IS_WITNESS_TEXT}))`,
+);
 
 /** Takes the place of a reply that has not come. Its text is the reason, without an error code. */
 export class ConnectionError extends ErrorReply {

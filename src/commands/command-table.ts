@@ -144,11 +144,17 @@ export function isAbove(command: Command, level: FeatureLevel): boolean {
   return command.level !== undefined && command.level > level;
 }
 
+/**
+ * By this `balsa-admin compare` learns that a cluster cannot run a command yet.
+ * Tools of other releases match on it, so it is protocol and must not be reworded.
+ */
+export const NEEDS_LEVEL_TEXT = 'needs feature level';
+
 /** Refuses a command that some nodes of the cluster may not know. */
 export class LevelError extends ErrorReply {
   constructor({ name, level }: Command, current: FeatureLevel) {
     super(
-      `ERR '${name}' needs feature level ${level}, and the cluster is at level ${current}. ` +
+      `ERR '${name}' ${NEEDS_LEVEL_TEXT} ${level}, and the cluster is at level ${current}. ` +
         'Upgrade all nodes, and check raft.max-feature-level',
     );
   }

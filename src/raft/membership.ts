@@ -1,6 +1,12 @@
 import { assert } from '../base/assert.ts';
 import { advance, NO_NODE, type NodeId } from '../base/ids.ts';
 import {
+  NOT_LEADER_TEXT,
+  ONE_VOTING_CHANGE_TEXT,
+  TRANSFERRING_TEXT,
+  TRY_AGAIN_TEXT,
+} from '../base/protocol-texts.ts';
+import {
   type Configuration,
   changesVoters,
   dataVoterIds,
@@ -14,24 +20,24 @@ import { spareNobody } from './spares.ts';
 import type { RaftState } from './state.ts';
 
 export type Refusal =
-  | 'not leader'
-  | 'one voting change only'
-  | 'leader transfer is in progress'
-  | 'try again'
+  | typeof NOT_LEADER_TEXT
+  | typeof ONE_VOTING_CHANGE_TEXT
+  | typeof TRANSFERRING_TEXT
+  | typeof TRY_AGAIN_TEXT
   | 'only witnesses would remain: remove them first';
 
 /** Why a change cannot be appended now; null if it can. */
 export function refuseConfiguration(raft: RaftState, next: Configuration): Refusal | null {
-  if (raft.role !== 'leader') return 'not leader';
-  if (raft.transferTarget !== NO_NODE) return 'leader transfer is in progress';
+  if (raft.role !== 'leader') return NOT_LEADER_TEXT;
+  if (raft.transferTarget !== NO_NODE) return TRANSFERRING_TEXT;
   // Without a committed entry of their own, two leaders of different terms could each append a
   // change and find disjoint majorities (the 2015 correction of the dissertation; SPEC, C3).
-  if (raft.commit < raft.leadershipStart || raft.isWitness) return 'try again';
+  if (raft.commit < raft.leadershipStart || raft.isWitness) return TRY_AGAIN_TEXT;
   if (dataVoterIds(next).length === 0 && witnessesOf(next).length > 0) {
     return 'only witnesses would remain: remove them first';
   }
   if (changesVoters(raft.configuration, next) && hasUncommittedVoterChange(raft)) {
-    return 'one voting change only';
+    return ONE_VOTING_CHANGE_TEXT;
   }
   return null;
 }

@@ -1,4 +1,5 @@
 import { after, NO_NODE, type NodeId } from '../base/ids.ts';
+import { NOT_LEADER_TEXT, TRANSFERRING_TEXT, WITNESS_TEXT } from '../base/protocol-texts.ts';
 import { dataVoterIds, isReader, isVoter } from './configuration.ts';
 import type { ReplayNotice } from './message.ts';
 import { becomeFollower } from './roles.ts';
@@ -21,19 +22,19 @@ export function maybeSendTimeoutNow(raft: RaftState): void {
 }
 
 export type TransferRefusal =
-  | 'not leader'
-  | 'leader transfer is in progress'
+  | typeof NOT_LEADER_TEXT
+  | typeof TRANSFERRING_TEXT
   | 'invalid node id'
   | 'a reader cannot take over'
-  | 'a witness cannot take over';
+  | `${typeof WITNESS_TEXT} cannot take over`;
 
 /** Starts a transfer to `target`. Returns why that is not possible, or null. */
 export function startTransfer(raft: RaftState, target: NodeId): TransferRefusal | null {
-  if (raft.role !== 'leader') return 'not leader';
-  if (raft.transferTarget !== NO_NODE) return 'leader transfer is in progress';
+  if (raft.role !== 'leader') return NOT_LEADER_TEXT;
+  if (raft.transferTarget !== NO_NODE) return TRANSFERRING_TEXT;
   if (isReader(raft.configuration, target)) return 'a reader cannot take over';
   if (target === raft.self || !isVoter(raft.configuration, target)) return 'invalid node id';
-  if (raft.configurations.isWitness(target)) return 'a witness cannot take over';
+  if (raft.configurations.isWitness(target)) return `${WITNESS_TEXT} cannot take over`;
   raft.transferTarget = target;
   raft.transferDeadline = after(raft.now, raft.options.electionTimeout);
   raft.timeoutNowSent = false;

@@ -33,3 +33,11 @@ export const INDEX_EXISTS = 'Index already exists';
 export function noSuchIndex(name: string): string {
   return `${excerpt(name)}: no such index`;
 }
+
+/**
+ * How an error names a property that SORTBY cannot use. By this FT.DROPINDEX learns that it cannot
+ * sort by key. Nodes of other releases match on it, so it is protocol and must not be reworded.
+ */
+export function sortPropertyText(name: string): string {
+  return `\`${excerpt(name)}\``;
+}

@@ -1,3 +1,4 @@
+import { OUTAGE_TEXTS, TRANSFERRING_TEXT } from '../base/protocol-texts.ts';
 import { EncodedReply, ErrorReply } from '../resp/reply.ts';
 
 /** Why a node cannot serve a command now. */
@@ -5,11 +6,15 @@ export const NO_CLUSTER: ErrorReply = new ErrorReply(
   'NOCLUSTER No Raft Cluster: RAFT.CLUSTER INIT begins one, RAFT.CLUSTER JOIN host:port joins one. ' +
     'For a single server, restart with --standalone',
 );
+/**
+ * By this text a joining node tells a peer that joins too from one that awaits RAFT.CLUSTER INIT.
+ * Nodes of other releases match on it, so it is protocol and must not be reworded.
+ */
 export const JOINING: ErrorReply = new ErrorReply('NOCLUSTER No Raft Cluster (joining now)');
 export const ALREADY_MEMBER: ErrorReply = new ErrorReply('ERR Already cluster member');
 export const LOADING: ErrorReply = new ErrorReply('LOADING Raft module is loading data');
 export const NO_LEADER: ErrorReply = new ErrorReply('CLUSTERDOWN No raft leader');
-export const TRANSFERRING: ErrorReply = new ErrorReply('ERR leader transfer is in progress');
+export const TRANSFERRING: ErrorReply = new ErrorReply(`ERR ${TRANSFERRING_TEXT}`);
 /**
  * For a command that another node relays: it was not run here and never will be, so it may be sent
  * to the current leader. No client sees this reply, which has no bytes.
@@ -22,10 +27,10 @@ export const MEMORY_FULL: ErrorReply = new ErrorReply(
   'OOM command not allowed: the memory that this node may use is full.',
 );
 export const MAX_CLIENTS: ErrorReply = new ErrorReply('ERR max number of clients reached');
-export const NOT_COMMITTED: ErrorReply = new ErrorReply('TIMEOUT not committed yet');
+export const NOT_COMMITTED: ErrorReply = new ErrorReply(`TIMEOUT ${OUTAGE_TEXTS.notCommitted}`);
 export const NOT_SENT: ErrorReply = new ErrorReply('NOTLEADER Failed to proxy command');
 export const NO_REPLY_FROM_GROUP: ErrorReply = new ErrorReply(
-  'TIMEOUT no reply from the group that serves the slot',
+  `TIMEOUT ${OUTAGE_TEXTS.silentGroup} that serves the slot`,
 );
 
 export const READER_NEEDS_LEVEL: ErrorReply = new ErrorReply(

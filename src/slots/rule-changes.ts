@@ -15,7 +15,10 @@ import type { SlotState } from './state.ts';
 
 /** WATCH keeps a slot's epoch modulo this. */
 export const WATCHED_EPOCHS = 64;
-/** In the refusal that balsa-admin overcomes by moving all slots to one group. */
+/**
+ * This stands in the refusal that balsa-admin overcomes by moving all slots to one group.
+ * Tools of other releases match on it, so it is protocol and must not be reworded.
+ */
 export const STRANDED = 'would belong to another group';
 
 export interface RuleChange {

@@ -1,4 +1,5 @@
 import { messageOf } from '../../base/message-of.ts';
+import { NO_BACKUP_TEXT, UNWRITABLE_TEXT } from '../../base/protocol-texts.ts';
 import type { SetPart } from '../../replica/snapshot/store/meta.ts';
 import type { SlotState } from '../../slots/state.ts';
 import { randomDigits } from '../../world/random-digits.ts';
@@ -73,7 +74,7 @@ export async function backUpAll(
       return DONE;
     }
     empty(tools, partial);
-    if (isFinal || /cannot be written|cannot make a backup|NOPERM/.test(why))
+    if (isFinal || [UNWRITABLE_TEXT, NO_BACKUP_TEXT, 'NOPERM'].some((text) => why.includes(text)))
       throw new AdminError(why);
     tools.error(`balsa-admin: note: starting over: ${why}`);
     await nodes.pause(attempt * 100);

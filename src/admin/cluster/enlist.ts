@@ -1,4 +1,5 @@
 import { parseAddress } from '../../base/address.ts';
+import { CHECK_LOG_TEXT } from '../../base/protocol-texts.ts';
 import { outcomeOf } from '../../client/errors.ts';
 import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
@@ -282,7 +283,7 @@ async function askToJoin(nodes: Nodes, address: string, peer: string): Promise<v
   try {
     await type(nodes, address, 'RAFT.CLUSTER', 'JOIN', peer);
   } catch (error) {
-    if (!(error instanceof AdminError) || !error.message.endsWith('check log')) throw error;
+    if (!(error instanceof AdminError) || !error.message.endsWith(CHECK_LOG_TEXT)) throw error;
     const why = (await askServer(nodes, address).catch(() => null))?.joinFailure;
     throw why ? new AdminError(`${error.message} (${why})`) : error;
   }

@@ -1,4 +1,5 @@
 import { addressText, parseAddress } from '../../base/address.ts';
+import { USERS_LOADING_TEXT } from '../../commands/connection/auth.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { Client, lacksUsers, Starting, sleep, Unreachable } from '../connection.ts';
 import { type Login, nodeLoginOf } from '../login.ts';
@@ -43,7 +44,7 @@ export class Nodes {
         client.close();
         return this.call(address, words, limitMs);
       }
-      if (isError(reply) && reply.text.startsWith('LOADING ACL users')) throw lacksUsers(address);
+      if (isError(reply) && reply.text.startsWith(USERS_LOADING_TEXT)) throw lacksUsers(address);
       if (!client.isOpen) this.#forget(address, opening);
       const isLogin = isError(reply) && /^(NOAUTH|NOPERM|DENIED)/.test(reply.text);
       return isLogin ? client.believe(reply) : reply;

@@ -1,3 +1,4 @@
+import { NEEDS_LEVEL_TEXT } from '../../commands/command-table.ts';
 import { printable, quoted } from '../../redis-files/problem.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { DEFAULT_STOP_WORDS } from '../../search/terms.ts';
@@ -40,7 +41,7 @@ const STEMMING = 'stemming of field';
 const FIELD_HEAD = 6;
 /** While an index is built, as after an import, FT.INFO waits some seconds and then answers LOADING. */
 const MAX_WAITS = 100;
-const NO_COMMAND = /^ERR (unknown command|'.*' needs feature level)/;
+const NO_COMMAND = new RegExp(`^ERR (unknown command|'.*' ${NEEDS_LEVEL_TEXT})`);
 const NO_INDEX = /unknown index|no such index|not found/i;
 
 /** The search indexes of a server. */

@@ -11,8 +11,13 @@ const NO_PASSWORD_SET: ErrorReply = new ErrorReply(
   'ERR AUTH <password> called without any password configured for the default user. ' +
     'Are you sure your configuration is correct?',
 );
+/**
+ * By this balsa-admin tells a node that lacks its users from one that loads its data.
+ * Tools of other releases match on it, so it is protocol and must not be reworded.
+ */
+export const USERS_LOADING_TEXT = 'LOADING ACL users';
 const USERS_LOADING: ErrorReply = new ErrorReply(
-  'LOADING ACL users are still loading: connect again',
+  `${USERS_LOADING_TEXT} are still loading: connect again`,
 );
 
 /** The reply to a client that is not logged in. A certificate is looked up only once per connection. */

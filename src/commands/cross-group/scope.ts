@@ -1,4 +1,5 @@
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { OUTAGE_TEXTS } from '../../base/protocol-texts.ts';
 import { Overspent } from '../../budget/budget.ts';
 import type { Scope } from '../../keyspace/cross-group.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -27,7 +28,7 @@ const MAX_GUESSES = 5000;
 const MAX_FOUND = 20_000;
 
 export const SLOT_LOCKED: ErrorReply = new ErrorReply(
-  'TRYAGAIN a slot is locked by a transaction across groups. If this lasts, a group is down: see ' +
+  `TRYAGAIN ${OUTAGE_TEXTS.slotLocked} by a transaction across groups. If this lasts, a group is down: see ` +
     'balsa-admin cluster status',
 );
 

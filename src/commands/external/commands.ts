@@ -1,3 +1,4 @@
+import { NOT_LEADER_TEXT } from '../../base/protocol-texts.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
 import { normalized } from '../../slots/ranges.ts';
@@ -63,7 +64,7 @@ const importKeys = raftCommand({
     if (!isCount(args.string(1))) return new ErrorReply('ERR failed to parse raft term');
     if (!isCount(args.string(2)))
       return new ErrorReply('ERR failed to parse import migration session key');
-    if (node.role !== 'leader') return new ErrorReply('ERR not leader');
+    if (node.role !== 'leader') return new ErrorReply(`ERR ${NOT_LEADER_TEXT}`);
     if (!node.groups.shardGroups.isExternal) return NOT_IMPORTING;
     const words = Array.from({ length: args.count - 1 }, (_, i) => args.bytes(i + 1));
     return context.internal(Args.of([IMPORT_KEYS, ...words]));

@@ -12,7 +12,12 @@ import { matchSubcommand } from './subcommand.ts';
 const WRONG_ARITY: ErrorReply = wrongArity('raft.node');
 const UNKNOWN: ErrorReply = new ErrorReply('ERR RAFT.NODE supports ADD / REMOVE only');
 
-const ID_USED: ErrorReply = new ErrorReply('ERR node id has already been used in this cluster');
+/**
+ * A joining node gives up after an error that begins with this: every member would say the same.
+ * Nodes of other releases match on it, so it is protocol and must not be reworded.
+ */
+export const ID_USED_TEXT = 'ERR node id has already been used';
+export const ID_USED: ErrorReply = new ErrorReply(`${ID_USED_TEXT} in this cluster`);
 
 export const raftNode: LocalCommand = raftCommand({
   name: 'raft.node',

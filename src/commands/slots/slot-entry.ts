@@ -98,6 +98,10 @@ const ORCHESTRATED = new ErrorReply('ERR cannot stop sharding: an orchestrator m
 const OTHER_RULES = new ErrorReply(
   'ERR it has other placement rules: see balsa-admin cluster status',
 );
+/**
+ * By this text the source of a move learns that the target lacks a type.
+ * Nodes of other releases match on it, so it is protocol and must not be reworded.
+ */
 export const MALFORMED: ErrorReply = new ErrorReply('ERR malformed keys in a slot move');
 
 export function slotEntryArgs({ operation, keys }: SlotEntry): Args {
@@ -297,8 +301,14 @@ function licenceOf(before: SlotState, operation: SlotOperation): Licence {
   return gains([...(isLast || source === before.self ? slots : []), ...released]);
 }
 
+/**
+ * A refusal that begins with this ends a claim of slots.
+ * Nodes of other releases match on it, so it is protocol and must not be reworded.
+ */
+export const SLOT_REFUSAL_TEXT = 'ERR Slot ';
+
 export function slotIsBusy(slot: number): ErrorReply {
-  return new ErrorReply(`ERR Slot ${slot} is already busy`);
+  return new ErrorReply(`${SLOT_REFUSAL_TEXT}${slot} is already busy`);
 }
 
 /** The slots among these that have a key in any database. */

@@ -1,16 +1,18 @@
 /** Decides whether storage admits a write, makes it wait, or refuses it. SPEC.md has the rules. */
+
 import { assert } from '../../base/assert.ts';
 import { NO_NODE, type NodeId } from '../../base/ids.ts';
+import { UNWRITABLE_TEXT } from '../../base/protocol-texts.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { SpaceState } from './budget.ts';
 import type { SpaceReport } from './reports.ts';
 
 export const LOG_FULL: ErrorReply = new ErrorReply(
-  'MISCONF The Raft log cannot be written: No space left on device. ' +
+  `MISCONF The Raft log ${UNWRITABLE_TEXT}: No space left on device. ` +
     'Writes are refused until there is space again.',
 );
 export const LOG_HANGS: ErrorReply = new ErrorReply(
-  'MISCONF The Raft log cannot be written: the disk does not answer. ' +
+  `MISCONF The Raft log ${UNWRITABLE_TEXT}: the disk does not answer. ` +
     'Writes are refused until it does.',
 );
 export const SNAPSHOTS_FAIL: ErrorReply = new ErrorReply(

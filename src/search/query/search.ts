@@ -3,7 +3,7 @@ import { SLOTS } from '../../slots/key-slot.ts';
 import { extract } from '../contents/extract.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
 import type { SearchContext } from '../context.ts';
-import { excerpt, refuse, unsupported } from '../errors.ts';
+import { refuse, sortPropertyText, unsupported } from '../errors.ts';
 import type { SearchRequest } from '../request.ts';
 import type { Hit, LoadedHit, Results } from '../results.ts';
 import type { Field } from '../schema.ts';
@@ -85,7 +85,7 @@ export class Search {
     const field = this.#index.schema.fields.get(name);
     if (distance !== undefined) return distance;
     if (field === undefined && name === KEY && !this.#request.isByKey) return KEY;
-    if (field === undefined) refuse(`Property \`${excerpt(name)}\` not loaded nor in schema`);
+    if (field === undefined) refuse(`Property ${sortPropertyText(name)} not loaded nor in schema`);
     return field.type === 'GEO' || field.type === 'VECTOR'
       ? unsupported(`SORTBY a ${field.type} field`)
       : field;

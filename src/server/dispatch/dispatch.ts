@@ -1,5 +1,6 @@
 import { assert, unreachable } from '../../base/assert.ts';
 import type { UnixMs } from '../../base/ids.ts';
+import { OUTAGE_TEXTS } from '../../base/protocol-texts.ts';
 import {
   type CommandFlag,
   checksRights,
@@ -84,7 +85,7 @@ export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
   notClient(session: Session): void;
 }
 
-const NOW_SHARDED = new ErrorReply('TRYAGAIN the cluster has become sharded');
+const NOW_SHARDED = new ErrorReply(`TRYAGAIN ${OUTAGE_TEXTS.nowSharded} sharded`);
 
 /** Never sent through the log: they answer later, or not at all. */
 const NEVER_FORCED: readonly CommandFlag[] = ['admin', 'module', 'no_auth', 'write'];

@@ -1,4 +1,5 @@
 import { asUnixMs, type UnixMs } from '../../base/ids.ts';
+import { OUTAGE_TEXTS } from '../../base/protocol-texts.ts';
 import type { DataCommand } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { hasUndeclaredKeys } from '../../commands/cross-group/confined.ts';
@@ -20,7 +21,9 @@ import type { PendingReply } from '../session/session.ts';
 /** Milliseconds for which a read that cannot wait may see a locked key beyond its deadline. */
 const MAX_HELD_TIME = 1000;
 
-const SLOTS_CHANGED = new ErrorReply('TRYAGAIN slots began to move while the command waited');
+const SLOTS_CHANGED = new ErrorReply(
+  `TRYAGAIN ${OUTAGE_TEXTS.slotsChanged} while the command waited`,
+);
 
 /** The slot is hardly ever needed. If the request is just the key, that is kept in its place. */
 export function routeOf(command: DataCommand, args: Args, request: unknown): PendingReply['route'] {

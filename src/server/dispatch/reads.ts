@@ -7,6 +7,7 @@ import {
   NO_NODE,
   type UnixMs,
 } from '../../base/ids.ts';
+import { OUTAGE_TEXTS } from '../../base/protocol-texts.ts';
 import type { DataCommand, KeySpec } from '../../commands/command.ts';
 import { SLOT_LOCKED } from '../../commands/cross-group/scope.ts';
 import { getKeys } from '../../commands/key-positions.ts';
@@ -40,7 +41,7 @@ import {
   timeUnderLocks,
 } from './read-slots.ts';
 
-const NO_QUORUM = new ErrorReply('TIMEOUT no quorum for read');
+const NO_QUORUM = new ErrorReply(`TIMEOUT ${OUTAGE_TEXTS.noQuorum}`);
 
 interface ReadsHost
   extends ReadRunnerHost,

@@ -1,5 +1,5 @@
 import { fanOut } from '../../client/fan-out.ts';
-import { slotIsBusy } from '../../commands/slots/slot-entry.ts';
+import { SLOT_REFUSAL_TEXT, slotIsBusy } from '../../commands/slots/slot-entry.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import type { Placement } from '../../slots/placement.ts';
 import { type SlotRange, within } from '../../slots/ranges.ts';
@@ -14,9 +14,15 @@ import type { SlotStore } from './slot-store.ts';
 export const ALSO_LOST = 'ALSO-LOST';
 const MAX_CLAIMS = 1000;
 const TOO_MANY = new ErrorReply(`ERR ${MAX_CLAIMS} claims of slots are already waiting`);
-const UNDECIDED = new ErrorReply('TRYAGAIN this group is claiming some of these slots too');
+/**
+ * By this text a group learns that its claim of slots has a rival.
+ * Nodes of other releases match on it, so it is protocol and must not be reworded.
+ */
+export const UNDECIDED: ErrorReply = new ErrorReply(
+  'TRYAGAIN this group is claiming some of these slots too',
+);
 const LACKS_RULES = new ErrorReply(
-  'ERR Slot holders need the placement rules of the cluster, which this group lacks. Try again at feature level 3',
+  `${SLOT_REFUSAL_TEXT}holders need the placement rules of the cluster, which this group lacks. Try again at feature level 3`,
 );
 /** Election timeouts that a group gets if the claim can do without its answer. */
 const SHORT_ELECTIONS = 2;
@@ -128,7 +134,7 @@ export class Claims {
       (reply) => {
         const news = newsIn(reply);
         if (!isError(news)) this.#gossip.heard(news, done);
-        else if (news.text.startsWith('ERR Slot ')) done(news);
+        else if (news.text.startsWith(SLOT_REFUSAL_TEXT)) done(news);
         else if (!isNeeded && !news.text.includes(UNDECIDED.text)) done(OK);
         else {
           done(

@@ -1,5 +1,6 @@
 import { splitAddress } from '../../base/address.ts';
 import { SECOND_LEVEL } from '../../base/feature-level.ts';
+import { WITNESS_TEXT } from '../../base/protocol-texts.ts';
 import { DEFERRED, type Deferred } from '../../commands/local.ts';
 import { INVALID_ADDRESS } from '../../commands/raft/errors.ts';
 import { parseRanges } from '../../commands/slots/arguments.ts';
@@ -175,7 +176,8 @@ export class Requests {
 
   #notLeading(isSecure: boolean): ErrorReply | null {
     const { state, replica } = this.#host.node;
-    if (this.#host.settings.raftWitness) return new ErrorReply('ERR a witness serves no slots');
+    if (this.#host.settings.raftWitness)
+      return new ErrorReply(`ERR ${WITNESS_TEXT} serves no slots`);
     if (replica === null)
       return state === 'uninitialized' ? null : state === 'joining' ? JOINING : LOADING;
     if (!replica.isLeader) return redirect(replica, isSecure);

@@ -1,4 +1,4 @@
-import type { Gathered } from '../standalone/all-nodes.ts';
+import { type Gathered, OLDER_RELEASE_TEXT } from '../standalone/all-nodes.ts';
 import type { Answer } from '../status/questions.ts';
 import type { HttpHost } from './host.ts';
 import { denial } from './permissions.ts';
@@ -99,6 +99,6 @@ function answerIn(answers: Gathered): Answer {
     const error = 'That node is unreachable, or no data member of that group';
     return (answers[0]?.value as Answer | undefined) ?? { status: 503, error };
   }
-  if (!answers.text.includes('older release')) return { status: 503, error: answers.text };
+  if (!answers.text.includes(OLDER_RELEASE_TEXT)) return { status: 503, error: answers.text };
   return { status: 409, error: 'That node has no http-port, or its group runs an older release' };
 }

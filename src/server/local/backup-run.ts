@@ -1,3 +1,4 @@
+import { NO_BACKUP_TEXT } from '../../base/protocol-texts.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { packMeta } from '../../replica/snapshot/store/meta.ts';
 import { chunkBytes, joinEntries } from '../../replica/snapshot/transfer/frames.ts';
@@ -18,7 +19,7 @@ const NOT_READY = new ErrorReply('ERR the backup has not begun yet');
 const TOO_EAGER = new ErrorReply('ERR too many pending RAFT.BACKUP NEXT requests');
 const ENDED = new ErrorReply('ERR the backup was ended');
 const IMPORTING = new ErrorReply(
-  'ERR cannot make a backup: an import was under way while the snapshot was taken. Try again when it has ended',
+  `ERR ${NO_BACKUP_TEXT}: an import was under way while the snapshot was taken. Try again when it has ended`,
 );
 
 type Done = (reply: Reply) => void;

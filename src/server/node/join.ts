@@ -3,6 +3,7 @@ import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { Connection, type ConnectionSetup, request } from '../../client/connection.ts';
 import { ConnectionError, isTransient, redirectTarget } from '../../client/errors.ts';
 import type { HostPort, Newcomer } from '../../commands/local.ts';
+import { ID_USED_TEXT } from '../../commands/raft/node.ts';
 import { type ErrorReply, isError, type Reply, SimpleString } from '../../resp/reply.ts';
 import { JOINING, READER_NEEDS_LEVEL } from '../errors.ts';
 import type { Identity } from './member-files.ts';
@@ -39,9 +40,6 @@ export interface JoinSetup {
 
 /** Milliseconds between two rounds. */
 const RETRY_DELAY = 200;
-
-/** Every other node of the cluster would say the same. */
-const FINAL = /^ERR node id has already been used/;
 
 export const WHICH_CLUSTER: readonly string[] = ['INFO', 'raft'];
 
@@ -157,7 +155,7 @@ export class Join {
     this.#reached ??= clusterId;
     this.#awaitsInit ||= error.text.startsWith('NOCLUSTER ') && error.text !== JOINING.text;
     if (moved !== undefined && !this.#asked.has(addressText(moved))) this.#queue.unshift(moved);
-    if (FINAL.test(error.text)) {
+    if (error.text.startsWith(ID_USED_TEXT)) {
       this.#isUsedUp = true;
       this.#queue = [];
       this.#again = [];

@@ -1,7 +1,16 @@
 import { FIRST_LEVEL, FOURTH_LEVEL, requireSupported } from '../../base/feature-level.ts';
 import { asNodeId, type NodeId } from '../../base/ids.ts';
 import { messageOf } from '../../base/message-of.ts';
+import {
+  CHECK_LOG_TEXT,
+  LOSES_QUORUM_TEXT,
+  OUTAGE_TEXTS,
+  STILL_ANSWERS_TEXT,
+  TRY_AGAIN_TEXT,
+  WITNESS_TEXT,
+} from '../../base/protocol-texts.ts';
 import type { HostPort, Newcomer } from '../../commands/local.ts';
+import { ID_USED } from '../../commands/raft/node.ts';
 import { findMember, type Member, voterIds } from '../../raft/configuration.ts';
 import { allowedLevel } from '../../replica/feature-levels.ts';
 import { newSecret } from '../../replica/links/handshake.ts';
@@ -14,10 +23,11 @@ import { Join, type Welcome } from './join.ts';
 import { peerSetup } from './peer-setup.ts';
 import type { Shared } from './shared.ts';
 
-const JOIN_FAILED = new ErrorReply('ERR failed to connect to cluster for join, please check log');
-const ID_USED = new ErrorReply('ERR node id has already been used in this cluster');
+const JOIN_FAILED = new ErrorReply(
+  `ERR failed to connect to cluster for join, please ${CHECK_LOG_TEXT}`,
+);
 const NO_SUCH_NODE = new ErrorReply('ERR node id does not exist');
-const NOT_COMMITTED = new ErrorReply('TIMEOUT not committed yet');
+const NOT_COMMITTED = new ErrorReply(`TIMEOUT ${OUTAGE_TEXTS.notCommitted}`);
 const OTHER_CLUSTER = new ErrorReply('ERR this node belongs to another cluster');
 export const NODES_ONLY: ErrorReply = new ErrorReply(
   'WRONGPASS only nodes may request the cluster secret: authenticate with raft.cluster-password',
@@ -26,20 +36,20 @@ const WAS_REMOVED = new ErrorReply(
   'ERR this node was removed while joining: its files are archived. Restart it and join again',
 );
 const WITNESS_FOUNDS_NOTHING = new ErrorReply(
-  'ERR a witness cannot create a cluster: create it on another node, then RAFT.CLUSTER JOIN here',
+  `ERR ${WITNESS_TEXT} cannot create a cluster: create it on another node, then RAFT.CLUSTER JOIN here`,
 );
 const READER_FOUNDS_NOTHING = new ErrorReply(
   'ERR a reader cannot create a cluster: create it on another node, then RAFT.CLUSTER JOIN here',
 );
 const WITNESS_NEEDS_LEVEL = new ErrorReply(
-  'ERR a witness needs feature level 2, and the cluster is at level 1. Upgrade all nodes, and check ' +
+  `ERR ${WITNESS_TEXT} needs feature level 2, and the cluster is at level 1. Upgrade all nodes, and check ` +
     'raft.max-feature-level',
 );
 /** The cluster's users are part of the dataset, so they cannot protect a witness. */
 export const WITNESS_IS_OPEN: ErrorReply = new ErrorReply(
   'ERR the cluster requires a login, but this witness requires none. Set requirepass or aclfile on it',
 );
-const TRY_AGAIN = new ErrorReply('ERR try again');
+const TRY_AGAIN = new ErrorReply(`ERR ${TRY_AGAIN_TEXT}`);
 /** Election timeouts that a joining node waits for a cluster that cannot take it in yet. */
 const PATIENT_ELECTIONS = 10;
 /** Milliseconds between checks whether other nodes have answered. */
@@ -392,7 +402,7 @@ function isAt(member: HostPort, { host, port }: HostPort): boolean {
 
 function stillAnswers({ id, host, port }: Member): ErrorReply {
   return new ErrorReply(
-    `ERR node ${id} is at ${host}:${port}, and it answers: remove it first (RAFT.NODE REMOVE ${id})`,
+    `ERR node ${id} is at ${host}:${port}${STILL_ANSWERS_TEXT}remove it first (RAFT.NODE REMOVE ${id})`,
   );
 }
 
@@ -423,7 +433,7 @@ function onlyVoter(id: NodeId): ErrorReply {
 /** Without `id` too few voters would answer to form a majority. */
 function dangerOfRemoving(id: NodeId, answering: number, others: number): ErrorReply {
   return new ErrorReply(
-    `ERR removing node ${id} would lose the quorum: only ${answering} of ${others} remaining ` +
+    `ERR removing node ${id} ${LOSES_QUORUM_TEXT}: only ${answering} of ${others} remaining ` +
       `voters are reachable. To override, use RAFT.NODE REMOVE ${id} FORCE`,
   );
 }

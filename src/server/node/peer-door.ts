@@ -1,6 +1,7 @@
 import { unreachable } from '../../base/assert.ts';
 import type { NodeId } from '../../base/ids.ts';
 import { Malformed, readPeerJson } from '../../base/peer-json/read.ts';
+import { WITNESS_TEXT } from '../../base/protocol-texts.ts';
 import { DEFERRED, type Deferred } from '../../commands/local.ts';
 import {
   type Greeting,
@@ -33,7 +34,7 @@ const WRONG_PASSWORD = new ErrorReply('WRONGPASS raft.cluster-password differs b
 const REMOVED = new ErrorReply('REMOVED not a member any more');
 /** Callers do not log NOCLUSTER: the leader is about to replace the witness. */
 const NOT_HOSTED = new ErrorReply('NOCLUSTER this server hosts no such witness');
-const NO_PROXYING = new ErrorReply('ERR a witness runs no commands');
+const NO_PROXYING = new ErrorReply(`ERR ${WITNESS_TEXT} runs no commands`);
 const NO_CONNECTION = new ErrorReply('ERR a peer needs a connection of its own');
 
 type ReceivedHello = PeerHello & { readonly nonce: string; readonly inquiry?: Inquiry };

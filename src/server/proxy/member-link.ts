@@ -1,6 +1,7 @@
 import { fail } from '../../base/assert.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { NO_NODE } from '../../base/ids.ts';
+import { OUTAGE_TEXTS } from '../../base/protocol-texts.ts';
 import {
   FRAME_PROXY_COMMAND,
   FRAME_PROXY_USER,
@@ -23,7 +24,7 @@ import type { ProxyObservation } from './observation.ts';
 import { commandNumbers, HANDED_BACK, NOT_LEADING, NOT_RUN, unpackReplyHead } from './protocol.ts';
 import { reclaim } from './resending.ts';
 
-const NO_REPLY_FROM_LEADER = new ErrorReply('TIMEOUT no reply from leader');
+const NO_REPLY_FROM_LEADER = new ErrorReply(`TIMEOUT ${OUTAGE_TEXTS.silentLeader}`);
 
 export type MemberLinkHost = Pick<
   Shared,

@@ -3,7 +3,7 @@ import { dropBatch, dropCheck, ftDropIndex } from '../../commands/search/definit
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, ProtocolReply, type Reply } from '../../resp/reply.ts';
 import { AggregateRequest, type CursorOptions } from '../../search/aggregate/request.ts';
-import { replying } from '../../search/errors.ts';
+import { replying, sortPropertyText } from '../../search/errors.ts';
 import { listIn, textIn } from '../groups/calls/own-commands.ts';
 import type { OwnCommands } from '../node/own-commands.ts';
 import { LoginReceiver } from '../session/internal.ts';
@@ -95,7 +95,7 @@ function* dropInBatches(client: Identity, index: string): Flow {
     const search = ['ft.search', name, '*', 'NOCONTENT', 'LIMIT', '0', `${BATCH_KEYS}`];
     // By key, a page costs little however many documents are left. Feature level 3 has no other order.
     let page = yield [node, [...search, 'SORTBY', '__key']];
-    if (isError(page) && page.text.includes('`__key`')) page = yield [node, search];
+    if (isError(page) && page.text.includes(sortPropertyText('__key'))) page = yield [node, search];
     if (isError(page)) return outcome(page);
     // The permissions were checked for these prefixes, and another index may have taken the name since.
     const keys = listInResp2(page)

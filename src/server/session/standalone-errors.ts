@@ -1,3 +1,8 @@
+import {
+  groupUnavailableText,
+  OUTAGE_TEXTS,
+  TRANSFERRING_TEXT,
+} from '../../base/protocol-texts.ts';
 import { EncodedReply, ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { decoded } from './decoded.ts';
 
@@ -11,11 +16,12 @@ const OF_CLUSTER = /^(MOVED|ASK|CLUSTERDOWN|NOTLEADER) (.*)$/s;
  * The errors that only a cluster gives, and that tell of an outage or a change under way. ASK and a bare
  * TRYAGAIN are none of them: an entry gets those when it is applied, so the commands behind it run anyway.
  */
-const OF_OUTAGE =
-  /^((MOVED|CLUSTERDOWN|NOTLEADER|NOCLUSTER|TIMEOUT)( |$)|TRYAGAIN |ERR leader transfer is in progress)/;
+const OF_OUTAGE = new RegExp(
+  `^((MOVED|CLUSTERDOWN|NOTLEADER|NOCLUSTER|TIMEOUT)( |$)|TRYAGAIN |ERR ${TRANSFERRING_TEXT})`,
+);
+const SERVER_TEXTS = [...Object.values(OUTAGE_TEXTS), groupUnavailableText('\\S+')];
 /** A script may return errors of its own with these two codes, so there only the server's texts count. */
-const OF_SCRIPT =
-  /^(TRYAGAIN|TIMEOUT)(?! (a slot (is locked|of the command)|slots began to move|the (cluster has become|groups of the command|transaction has committed)|Group \S+ does not answer|not committed yet|no (quorum for read|reply from (leader|the group))))/;
+const OF_SCRIPT = new RegExp(`^(TRYAGAIN|TIMEOUT)(?! (${SERVER_TEXTS.join('|')}))`);
 
 /** The local commands of operators and their tools, which need to be told what is wrong. */
 const OF_OPERATORS = /^(raft|failover|migrate|replicaof|slaveof)\b/;

@@ -21,7 +21,12 @@ import type { Status } from '../status/status.ts';
 /** Milliseconds for which a lookup waits for a member that its leader has left behind. */
 const SLOW_NODE_MS = 100;
 const KIND = 'standalone';
-const TOO_OLD = 'it runs an older release. Upgrade all nodes';
+/**
+ * By this a node that relays an HTTP call tells a missing feature from an outage.
+ * Nodes of other releases match on it, so it is protocol and must not be reworded.
+ */
+export const OLDER_RELEASE_TEXT = 'older release';
+const TOO_OLD = `it runs an ${OLDER_RELEASE_TEXT}. Upgrade all nodes`;
 
 export interface AllNodesHost extends Shared {
   readonly groups: Groups;

@@ -1,4 +1,5 @@
 import { NO_NODE } from '../../base/ids.ts';
+import { IS_WITNESS_TEXT } from '../../base/protocol-texts.ts';
 import type { Command, DataCommand, LocalCommand } from '../../commands/command.ts';
 import { CommandTable } from '../../commands/command-table.ts';
 import { getKeys } from '../../commands/key-positions.ts';
@@ -8,7 +9,7 @@ import { firstKeySlot } from '../dispatch/read-slots.ts';
 import type { Node } from '../node/node.ts';
 import { redirect } from '../node/redirect.ts';
 
-const NO_DATA = 'ERR this node is a witness and holds no data';
+const NO_DATA = `ERR ${IS_WITNESS_TEXT} and holds no data`;
 const NOT_JOINED = new ErrorReply(`${NO_DATA}. Join it to a cluster: RAFT.CLUSTER JOIN host:port`);
 const NO_LEADER = new ErrorReply(`${NO_DATA}: connect to another node (see INFO raft)`);
 

@@ -1,5 +1,6 @@
 import { messageOf } from '../../base/message-of.ts';
 import { folderOf } from '../../base/paths.ts';
+import { TRY_AGAIN_TEXT, WITNESS_TEXT } from '../../base/protocol-texts.ts';
 import type { HostPort } from '../../commands/local.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { HostedWitness, type WitnessHost } from './hosted-witness.ts';
@@ -15,10 +16,10 @@ const OWN_CLUSTER = new ErrorReply(
   'ERR this server is a member of that cluster: its witness belongs on another server',
 );
 const READER = new ErrorReply('ERR a reader hosts no witness: choose a server that votes');
-const NO_DISK = new ErrorReply('ERR a witness needs a disk, but raft.log-filename is empty');
+const NO_DISK = new ErrorReply(`ERR ${WITNESS_TEXT} needs a disk, but raft.log-filename is empty`);
 const TOO_MANY = new ErrorReply(`ERR this server already hosts ${MAX_HOSTED} witnesses`);
 const NOT_HOSTED = new ErrorReply('ERR this server hosts no witness of that cluster');
-const TRY_AGAIN = new ErrorReply('ERR try again');
+const TRY_AGAIN = new ErrorReply(`ERR ${TRY_AGAIN_TEXT}`);
 
 type Done = (reply: Reply) => void;
 

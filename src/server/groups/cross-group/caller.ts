@@ -34,6 +34,10 @@ const LEAST_AGE = 20;
 const NO_PRIORITY: Priority = { roundTrip: 0, age: 0 };
 const SENT: GroupAnswer = { status: 'ok', replies: [] };
 
+/**
+ * By this text a coordinator learns that its call has not run.
+ * Nodes of other releases match on it, so it is protocol and must not be reworded.
+ */
 export const LEVEL_TOO_LOW: ErrorReply = new ErrorReply(
   'CROSSSLOT commands across slots need feature level 3 in every group. Upgrade all nodes, and see ' +
     'raft.max-feature-level',

@@ -1,5 +1,6 @@
 /** How an attempt at a command across groups ends, and what its client is told. */
 
+import { groupUnavailableText, OUTAGE_TEXTS } from '../../../base/protocol-texts.ts';
 import { KEEP_TOGETHER } from '../../../commands/cross-group/loans.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
@@ -24,11 +25,13 @@ export type Division = Pick<Plan, 'home' | 'parts' | 'replies'>;
 /** Runs the steps that the client need not wait for. */
 export type Detach = (rest: Steps<unknown>) => void;
 
-const MOVING = new ErrorReply('TRYAGAIN a slot of the command is being moved, and is not served');
-export const ABORTED: ErrorReply = new ErrorReply(
-  'TRYAGAIN the groups of the command did not all answer in time',
+const MOVING = new ErrorReply(
+  `TRYAGAIN ${OUTAGE_TEXTS.slotMoving} is being moved, and is not served`,
 );
-const UNKNOWN = new ErrorReply('TIMEOUT no reply from the group that decides the transaction');
+export const ABORTED: ErrorReply = new ErrorReply(
+  `TRYAGAIN ${OUTAGE_TEXTS.aborted} did not all answer in time`,
+);
+const UNKNOWN = new ErrorReply(`TIMEOUT ${OUTAGE_TEXTS.silentGroup} that decides the transaction`);
 export const OVERSIZED: Result = {
   kind: 'failed',
   error: new ErrorReply(
@@ -36,7 +39,7 @@ export const OVERSIZED: Result = {
   ),
 };
 const UNAPPLIED = new ErrorReply(
-  'TIMEOUT the transaction has committed, but one of its groups has not sent its replies',
+  `TIMEOUT ${OUTAGE_TEXTS.unapplied}, but one of its groups has not sent its replies`,
 );
 
 /** A blocked client has taken nothing. */
@@ -123,7 +126,7 @@ function unanswered({ replies }: GroupAnswer, otherwise: ErrorReply): Result {
 }
 
 export function unavailable(group: string): ErrorReply {
-  return new ErrorReply(`TRYAGAIN Group ${group} does not answer. See balsa-admin cluster status`);
+  return new ErrorReply(`TRYAGAIN ${groupUnavailableText(group)}. See balsa-admin cluster status`);
 }
 
 export function notWithLoans(name: string): ErrorReply {

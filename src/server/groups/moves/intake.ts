@@ -209,6 +209,14 @@ function excluded({ keyspace }: Replica, { slots }: Piece): ErrorReply | null {
   return isTaken ? null : exclusion(keyspace, 'move-in');
 }
 
+/**
+ * From this beginning of a refusal the source of a move reads the target's time.
+ * Nodes of other releases match on it, so it is protocol and must not be reworded.
+ */
+export function clockSkewText(milliseconds: string, isBehind: boolean): string {
+  return `ERR its clock is ${milliseconds} ms ${isBehind ? 'behind' : 'ahead of'} `;
+}
+
 /** `busy` starts another attempt, with a new reading of the clocks. */
 function mistimed(
   { clock }: Replica,
@@ -219,7 +227,7 @@ function mistimed(
   if (shift !== undefined) return ahead > MAX_SKEW ? 'busy' : null;
   if (ahead > MAX_SKEW || ahead < -maxDelay) {
     return new ErrorReply(
-      `ERR its clock is ${Math.abs(ahead)} ms ${ahead > 0 ? 'behind' : 'ahead of'} the source's, so keys ` +
+      `${clockSkewText(String(Math.abs(ahead)), ahead > 0)}the source's, so keys ` +
         'would expire at the wrong time. Synchronize the clocks of the machines',
     );
   }

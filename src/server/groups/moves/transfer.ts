@@ -19,7 +19,7 @@ import type { Done, GroupsHost } from '../host.ts';
 import type { PieceMessage } from '../messages.ts';
 import type { SlotStore } from '../slot-store.ts';
 import type { ClockOffset } from './clock-offset.ts';
-import { TOO_OLD_FOR_AUTOMATIC_RULES, TOO_OLD_FOR_RULES } from './intake.ts';
+import { clockSkewText, TOO_OLD_FOR_AUTOMATIC_RULES, TOO_OLD_FOR_RULES } from './intake.ts';
 import { OutgoingKeys } from './outgoing-keys.ts';
 
 /** A piece grows in steps while the turn has time. The target applies it without a pause. */
@@ -360,10 +360,12 @@ function hasNoSlots({ keyspace: { slots } }: Replica): boolean {
   return slots !== null && served(slots.state).length === 0;
 }
 
+const CLOCK_AHEAD = new RegExp(`^${clockSkewText('(\\d+)', false)}`);
+
 /** The target's time. A node of 0.2 tells it by saying how far it is ahead of a piece of time 0. */
 function timeIn(reply: Reply): number | null {
   if (typeof reply === 'number') return reply;
-  const ahead = isError(reply) ? /^ERR its clock is (\d+) ms ahead of /.exec(reply.text) : null;
+  const ahead = isError(reply) ? CLOCK_AHEAD.exec(reply.text) : null;
   return ahead === null ? null : Number(ahead[1]);
 }
 
