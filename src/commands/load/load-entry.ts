@@ -173,13 +173,13 @@ export function loadPiece(
 }
 
 /** Users and cached scripts stay. */
-function flushDataset({ keyspace, budget }: RunContext): void {
+export function flushDataset({ keyspace, budget }: RunContext): void {
   dropLibraries(keyspace, null, budget);
   noteFlush(keyspace, FLUSH_LIBRARIES);
   flushDatabases(keyspace);
 }
 
-function flushDatabases(keyspace: Keyspace): void {
+export function flushDatabases(keyspace: Keyspace): void {
   for (const database of keyspace.databases()) if (database.size > 0) database.flush();
   dropStagedIndexes(keyspace);
   keyspace.programs.delete(PARTIAL_KEY, 0);
