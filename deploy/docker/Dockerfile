@@ -16,6 +16,8 @@ RUN apt-get update \
 COPY --from=build /opt/balsa /opt/balsa
 COPY deploy/backup/balsa-backup deploy/docker/balsa-entrypoint /usr/local/bin/
 ENV PATH=/opt/balsa/bin:$PATH
+# Without these, glibc keeps the memory of deleted large values, and a reserve for each thread.
+ENV MALLOC_MMAP_THRESHOLD_=131072 MALLOC_TRIM_THRESHOLD_=8388608 MALLOC_ARENA_MAX=2
 # What balsa-backup would store here ends with the container.
 ENV BALSA_BACKUP_VOLATILE="/tmp /var/tmp /home /dev/shm"
 # The user "node", by number so that Kubernetes can see that it is not root.

@@ -1,0 +1,30 @@
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import t from 'tap';
+import { MALLOC_SETTINGS } from '../../../src/world/service/malloc.ts';
+import { inCheckout } from '../../checkout.ts';
+
+const SETTINGS = Object.entries(MALLOC_SETTINGS).map(([name, value]) => `${name}=${value}`);
+
+t.test('the units and the image have the settings of the allocator', async (t) => {
+  for (const [file, start] of [
+    ['systemd/balsa.service', 'Environment='],
+    ['systemd/balsa@.service', 'Environment='],
+    ['docker/Dockerfile', 'ENV '],
+  ]) {
+    const lines = readFileSync(inCheckout(`deploy/${file}`), 'utf8').split('\n');
+    t.ok(lines.includes(start + SETTINGS.join(' ')), file);
+  }
+});
+
+t.test('bin/balsa-server passes them to Node.js, unless they are set', async (t) => {
+  const folder = t.testdir({
+    'show.cjs': 'console.log(JSON.stringify(process.env)); process.exit()',
+  });
+  const seen = (env) => {
+    const all = { PATH: process.env.PATH, NODE_OPTIONS: `--require "${folder}/show.cjs"`, ...env };
+    return JSON.parse(execFileSync(inCheckout('bin/balsa-server'), { env: all, encoding: 'utf8' }));
+  };
+  t.has(seen({}), MALLOC_SETTINGS);
+  t.has(seen({ MALLOC_ARENA_MAX: '8' }), { ...MALLOC_SETTINGS, MALLOC_ARENA_MAX: '8' });
+});
