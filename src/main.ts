@@ -1,4 +1,5 @@
 import { rmSync } from 'node:fs';
+import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { Logger } from './base/logger.ts';
 import type { LifeOrders } from './replica/proof-of-life.ts';
@@ -20,11 +21,15 @@ import type { OwnerOrder } from './world/service/owner.ts';
 import { relaunchIfNeeded } from './world/service/relaunch.ts';
 import { Service, type ServiceMessage, type ServiceStart } from './world/service/service.ts';
 import { startWatchdog } from './world/service/watchdog.ts';
+import { stackOf } from './world/source-lines.ts';
 
 /** Milliseconds a thread may take to end. */
 const END_PATIENCE = 1000;
 /** Milliseconds that a busy server may outlive the program that has started it. */
 const ORPHAN_TIMEOUT = 1000;
+
+/** Beside this file, and of its kind: a module in dist/src, or the loader's bundle in dist/bundle. */
+const SERVER_THREAD: URL = new URL(`./server-thread${extname(import.meta.url)}`, import.meta.url);
 
 type Message = FromServer | ServiceMessage | HttpOrder;
 
@@ -70,6 +75,10 @@ class MainThread {
     // Closing the terminal must not end the server, and a signal must not open a debugger.
     process.on('SIGHUP', () => {});
     process.on('SIGUSR1', () => {});
+    process.on('uncaughtException', (error) => {
+      this.#failed('EXITED', lastWords(error));
+      process.exit(1);
+    });
     if (start.isOwned) this.#followOwner();
   }
 
@@ -90,7 +99,7 @@ class MainThread {
   #spawn(start: ServerStart & ServiceStart): Worker {
     // They make the thread's start slower, and `start()` cannot spare that time.
     if (!start.isOwned) setHeapFlags(start.memory);
-    const server = new Worker(new URL('./server-thread.js', import.meta.url), {
+    const server = new Worker(SERVER_THREAD, {
       workerData: start,
       // Node's own heap options take precedence.
       resourceLimits: {
@@ -247,12 +256,12 @@ function loggerTo(file: string, service: Service | null): Logger {
   });
 }
 
-/** Why the server's thread died, if it could not say so itself. */
+/** Why a thread died, if it could not say so itself. */
 function lastWords(error: Error & { readonly code?: string }): string {
   return error.code === 'ERR_WORKER_OUT_OF_MEMORY'
     ? 'Out of memory: the heap is full. No acknowledged write is lost. Restart with more ' +
         'memory, or with a larger --max-old-space-size in NODE_OPTIONS'
-    : `Internal error: ${error.stack ?? error.message}`;
+    : `Internal error: ${stackOf(error)}`;
 }
 
 function run(input: LaunchInput): void {

@@ -19,6 +19,7 @@ import { hasTemporaryData } from './config/owned.ts';
 import { redisDataPath, redisDataWarning } from './config/redis/data-files.ts';
 import { fromByteString, toByteString } from './config/words.ts';
 import type { LifeOrders } from './replica/proof-of-life.ts';
+import { HttpPort } from './server/http/http-port.ts';
 import { reportToOwner } from './server/owner/owned-node.ts';
 import { warmUpScripts } from './server/scripts/warm-up.ts';
 import { Server } from './server/server.ts';
@@ -31,6 +32,7 @@ import type {
   ServerStart,
   ToServer,
 } from './threads.ts';
+import { HttpBridge } from './world/http/bridge.ts';
 import { STANDARD_ERROR, STANDARD_OUTPUT, writeText } from './world/log-output.ts';
 import {
   claimLuaMemory,
@@ -47,6 +49,7 @@ import type { OwnerOrder } from './world/service/owner.ts';
 import type { ServiceMessage, ServiceStart } from './world/service/service.ts';
 import { isUnderSystemd } from './world/service/systemd.ts';
 import { declareTemporary } from './world/service/temporary-data.ts';
+import { stackOf } from './world/source-lines.ts';
 import type { Timers, World } from './world/world.ts';
 
 export const hooks: LoaderHooks = {
@@ -103,7 +106,7 @@ async function serve(
 ): Promise<void> {
   const { settings } = config;
   tell({ kind: 'begun', logFile: settings.logfile });
-  const world = await openWorld(start, settings);
+  const world = openWorld(start, settings);
   let roleLetter = (): string => 'S';
   const logger = new Logger({
     pid: process.pid,
@@ -113,6 +116,7 @@ async function serve(
       if (settings.syslogEnabled || (start.isDaemon && level === 'warning'))
         tell({ kind: 'log', level, text });
     },
+    stackOf,
     level: settings.loglevel,
     role: () => roleLetter(),
   });
@@ -137,15 +141,7 @@ async function serve(
   const server = new Server({ world, config, logger, exited, restart, vouch });
   roleLetter = () => (server.node.replica?.isLeader === true ? 'M' : 'S');
   logger.notice(`balsa ${VERSION}, pid ${process.pid}, ${world.process.runtime}, starting`);
-  const { machine, heap } = world.process.limits;
-  logger.notice(`Memory: ${megabytes(machine)} available, heap limit ${megabytes(heap)}`);
-  if (heap < SMALLEST_HEAP) {
-    logger.warning(
-      `Cannot start: a node needs a heap of ${megabytes(SMALLEST_HEAP)} at least. Give it a larger ` +
-        '--max-old-space-size in NODE_OPTIONS, or none',
-    );
-    process.exit(1);
-  }
+  checkMemory(world, logger);
   followOwner(server);
   if (settings.httpPort > 0) await openHttpPort(server);
   watch(server, logger);
@@ -156,6 +152,18 @@ async function serve(
     const hasPidFile = settings.pidfile !== '' && writePidFile(config, logger);
     tell({ kind: 'started', pidFile: hasPidFile ? settings.pidfile : '' });
   });
+}
+
+function checkMemory(world: World, logger: Logger): void {
+  const { machine, heap } = world.process.limits;
+  logger.notice(`Memory: ${megabytes(machine)} available, heap limit ${megabytes(heap)}`);
+  if (heap < SMALLEST_HEAP) {
+    logger.warning(
+      `Cannot start: a node needs a heap of ${megabytes(SMALLEST_HEAP)} at least. Give it a larger ` +
+        '--max-old-space-size in NODE_OPTIONS, or none',
+    );
+    process.exit(1);
+  }
 }
 
 function prepareFiles(config: Config, logger: Logger): void {
@@ -204,16 +212,14 @@ function restarter(config: Config, earlier: ConfigChanges, timers: Timers): () =
   };
 }
 
-async function openWorld(start: ServerStart, settings: Config['settings']): Promise<World> {
+function openWorld(start: ServerStart, settings: Config['settings']): World {
   const world = openRealWorld({ ...start, logFile: settings.logfile });
   if (settings.httpPort === 0) return world;
-  const { HttpBridge } = await import('./world/http/bridge.ts');
   return { ...world, http: new HttpBridge() };
 }
 
 /** Before the server starts, so that the probes answer while it reads its files. */
 async function openHttpPort(server: Server): Promise<void> {
-  const { HttpPort } = await import('./server/http/http-port.ts');
   const port = new HttpPort(server);
   exitOn(await new Promise((resolve) => port.open(resolve)), server.logger);
 }
@@ -389,7 +395,7 @@ function watch(server: Server, logger: Logger): void {
     server.shutdown('graceful');
   });
   process.on('uncaughtException', (error) => {
-    const text = `A bug, or a disk that fails: ${error.stack ?? error.message}`;
+    const text = `A bug, or a disk that fails: ${stackOf(error)}`;
     logger.warning(text);
     reportFailure('EXITED', text);
     process.exit(1);

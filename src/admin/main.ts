@@ -3,6 +3,7 @@ import { createInterface } from 'node:readline';
 import { readOnlyNodeFiles } from '../../raftlog/index.ts';
 import { openLevelMirror } from '../world/level-mirror.ts';
 import { openRealWorld } from '../world/real.ts';
+import { stackOf, withSourceLines } from '../world/source-lines.ts';
 import { runAdmin } from './cli.ts';
 
 async function ask(question: string): Promise<string> {
@@ -29,6 +30,10 @@ async function main(): Promise<void> {
     // The reader may have seen enough (verify | head).
     process.exit(error.code === 'EPIPE' ? 0 : 1);
   });
+  process.on('uncaughtException', (error) => {
+    stderr.write(`balsa-admin: ${stackOf(error)}\n`);
+    process.exit(1);
+  });
   let shown = '';
   const progress = (text: string): void => {
     if (stderr.isTTY !== true || text === shown) return;
@@ -44,7 +49,7 @@ async function main(): Promise<void> {
     otherOwner,
     out: (text) => stdout.write(`${text}\n`),
     whenWritten: (done) => stdout.write('', (error) => error ?? done()),
-    error: (text) => stderr.write(`${text}\n`),
+    error: (text) => stderr.write(`${withSourceLines(text)}\n`),
     progress,
     ask,
     environment: (name) => process.env[name],

@@ -20,6 +20,8 @@ export interface LoggerOptions {
   write(line: string): void;
   /** Also gets each message, without process id and time. */
   forward?(level: LogLevel, text: string): void;
+  /** The stack trace of an error. If missing, it is the error's own. */
+  stackOf?(error: Error): string;
   readonly level: LogLevel;
   /** One letter: M leader, S follower, C candidate, X anything else. */
   role(): string;
@@ -58,6 +60,12 @@ export class Logger {
 
   warning(text: string): void {
     if (this.enabled('warning')) this.#write('warning', '#', text);
+  }
+
+  /** Warns of an exception that should not have been thrown in `place`, with its stack trace. */
+  bug(place: string, error: unknown): void {
+    const { stackOf = ({ stack, message }: Error) => stack ?? message } = this.#options;
+    this.warning(`A bug in ${place}: ${error instanceof Error ? stackOf(error) : String(error)}`);
   }
 
   #write(level: LogLevel, mark: string, text: string): void {

@@ -348,8 +348,7 @@ export class Server
   onBug(name: string, error: unknown): ErrorReply {
     if (error instanceof Overspent) return error.reply;
     if (error instanceof AssertionError) throw error;
-    const what = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    this.logger.warning(`A bug in the command ${name}: ${what}`);
+    this.logger.bug(`the command ${name}`, error);
     return new ErrorReply('ERR internal error, see the log of this node');
   }
 

@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
+import { withSourceLines } from '../../src/world/source-lines.ts';
 import {
   ISOLATED,
   isListed,
@@ -13,7 +14,6 @@ import {
   WAITING,
 } from '../plan.ts';
 import { readCosts, recordCosts } from './runner/costs.ts';
-import { withSourceLines } from './runner/source-lines.ts';
 import { type Outcome, SuiteProcess } from './suite-process.ts';
 
 /**

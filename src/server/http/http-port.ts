@@ -81,9 +81,8 @@ export class HttpPort {
     try {
       work();
     } catch (error) {
-      // The server's class of that name is another copy.
       if (!(error instanceof Error) || error.name === 'AssertionError') throw error;
-      this.#server.logger.warning(`A bug in the HTTP port: ${error.stack}`);
+      this.#server.logger.bug('the HTTP port', error);
       respond(errorResponse(path, 500, 'Internal error, see the log of this node'));
     }
   }

@@ -98,6 +98,6 @@ function drive(request: DataRequest, handler: Handler, done: (answer: Answer) =>
 function failure({ logger }: HttpHost, error: unknown): Answer {
   if (error instanceof RequestError) return { status: error.code, error: error.message };
   if (!(error instanceof Error) || error.name === 'AssertionError') throw error;
-  logger.warning(`A bug in the HTTP port: ${error.stack}`);
+  logger.bug('the HTTP port', error);
   return { status: 500, error: 'Internal error, see the log of this node' };
 }
