@@ -1,19 +1,16 @@
-# `make` alone prints the targets. Needs Node 20 or newer, npm, git and make; the rest is installed
+# `make` alone prints the targets. Needs Node 20.19 or newer, npm, git and make; the rest is installed
 # into node_modules by the first target that needs it.
 
-BIN := node_modules/.bin
-TOOLS := tools/node_modules/.package-lock.json
-RUNTIME_PACKAGES := node_modules/.package-lock.json
+# Each of these files stands for the step that writes it.
 QUICK_PACKAGES := node_modules/tap
 ALL_PACKAGES := node_modules/bullmq
-COMPILED := dist/.compiled
-PACKAGE := dist/.built
+PACKAGE := dist/bundle/library/start.d.cts
 COMPILED_TESTS := dist/.tests
 # Directories count too, so that deleting a file causes a build.
-sources = $(shell find $(addsuffix /.,$(1)) -name '*.ts' -o -type d) tsconfig.json $(wildcard tools/*.js*)
-NPM_CI := BALSA_SKIP_BUILD=yes npm ci --no-audit --no-fund --loglevel=error >/dev/null
+sources = $(shell find $(addsuffix /.,$(1)) -name node_modules -prune -o \( -name '*.ts*' -o -type d \) -print) tsconfig.json
+NPM_CI := BALSA_SKIP_BUILD=yes npm ci --include=dev --no-audit --no-fund --loglevel=error >/dev/null
 
-# Installs, builds and checks overlap in a sub-make. Goals do not: two would install at once.
+# Builds and checks overlap in a sub-make. Goals do not: two would install at once.
 PARALLEL := --silent --no-print-directory --jobs=4 OVERLAP=yes
 ifndef OVERLAP
 .NOTPARALLEL:
@@ -49,78 +46,79 @@ JEPSEN = node --enable-source-maps dist/test/jepsen/main.js $(call flags,$(JEPSE
 
 SUITE := node dist/test/support/suite.js $(if $(JOBS),--jobs $(JOBS))
 TESTS = $(patsubst %.ts,dist/%.js,$(shell find test -name '*.test.ts' -path '*$(ONLY)*' | sort))
-# Only these tests start the programs in bin/. Bundling those takes longer than compiling.
-PROGRAM_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen examples admin conformance)),$(TESTS))
+# Only these tests may run the applications of tools/applications.
+APPLICATION_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen examples admin conformance)),$(TESTS))
 # A build of the commit FROM.
 PREVIOUS = $(CURDIR)/tmp/balsa-$(shell git rev-parse --short --verify '$(FROM)^{commit}')
 
 .PHONY: help cluster cluster-clean build lint test bench bench-against bench-check swarm swarm-cover sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-cross jepsen-regions jepsen-matrix
 .PHONY: soak compile test-costs check-release conformance-json conformance-search damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
 
-help:  ## prints this
+help:
 	@echo 'make TARGET [NAME=value ...]'
-	@echo
-	@sed -n 's/^\([a-z-]*\):.*  ## /  \1: /p' Makefile | awk -F': ' '{ printf "  %-17s %s\n", $$1, $$2 }'
+	@awk -F':.*  ## ' '/^## / { print "\n" substr($$0, 4) } NF == 2 && /^[a-z-]+:/ { printf "  %-19s %s\n", $$1, $$2 }' Makefile
+
+## Every day
 
 cluster: programs  ## starts a cluster on this machine, until Ctrl-C (PORT=5001 NODES=3 GROUPS=1 DIR=.cluster TLS=no)
 	@bin/balsa-cluster --port $(PORT) --nodes $(NODES) --groups $(GROUPS) --dir '$(DIR)' $(if $(filter yes,$(TLS)),--tls)
 
+test: $(if $(and $(ONLY),$(APPLICATION_TESTS)),$(ALL_PACKAGES),$(QUICK_PACKAGES))  ## type check, lint and the quick tests of every area (ONLY=part-of-a-path: just those tests, long ones too; JOBS=)
+	@$(MAKE) $(PARALLEL) $(if $(ONLY),,typecheck lint) $(PACKAGE) $(COMPILED_TESTS)
+	@$(SUITE) $(if $(ONLY),,--set quick) $(TESTS)
+
+build: $(ALL_PACKAGES) compile  ## builds programs, tests and benchmarks into dist/, without a type check
+
+typecheck: $(QUICK_PACKAGES)  ## checks the types of everything but tests and benchmarks
+	@npm run --silent typecheck
+
+lint: $(QUICK_PACKAGES)  ## checks the format and style of sources and tests
+	@npm run --silent lint
+
 cluster-clean: programs  ## removes the data of `make cluster` (DIR=.cluster)
 	@bin/balsa-cluster --clean --dir '$(DIR)'
 
-programs:  ## builds only the programs in bin/, without a type check
-	@$(MAKE) $(PARALLEL) $(RUNTIME_PACKAGES) $(PACKAGE)
+## Building
 
-build:  ## builds programs, tests and benchmarks into dist/, without a type check
-	@$(MAKE) $(PARALLEL) $(ALL_PACKAGES) $(PACKAGE) $(COMPILED_TESTS)
+programs: $(QUICK_PACKAGES) $(PACKAGE)  ## builds only the package, with the programs in bin/
 
-# The same for `npx tap`, which must not have node_modules replaced while it runs.
+# `npx tap` calls this, and must not have node_modules replaced while it runs.
 compile:
 	@$(MAKE) $(PARALLEL) $(PACKAGE) $(COMPILED_TESTS)
 
-$(RUNTIME_PACKAGES): package-lock.json
-	@echo 'Installing the runtime packages'
-	@$(NPM_CI) --omit=dev
-	@touch $@
-
 $(QUICK_PACKAGES): package-lock.json
-	@echo 'Installing the runtime and test packages'
-	@$(NPM_CI) --include=dev --workspaces=false
+	@echo 'Installing the packages'
+	@$(NPM_CI) --workspaces=false
 	@touch $@
 
 $(ALL_PACKAGES): package-lock.json
-	@echo 'Installing the runtime and test packages, and the applications of the long tests'
-	@$(NPM_CI) --include=dev
+	@echo 'Installing the packages, and the applications of the long tests'
+	@$(NPM_CI)
 	@touch $@
 
-$(TOOLS): tools/package-lock.json
-	@echo 'Installing the compiler and the bundler'
-	@node tools/build.js tools
-
-$(COMPILED): $(TOOLS) $(call sources,src raftlog examples) $(wildcard console/. console/*/. console/*.ts* console/*/*.ts*)
-	@node tools/build.js sources
-	@touch $@
-
-$(PACKAGE): $(COMPILED)
+$(PACKAGE): package-lock.json $(call sources,src raftlog examples console tools) $(wildcard tools/*.js* tools/released/*.txt)
 	@echo 'Building the programs'
-	@node tools/build.js bundle
+	@npm run --silent build
+
+$(COMPILED_TESTS): package-lock.json $(call sources,test bench) $(wildcard tools/tsconfig.*)
+	@rm -rf $@ dist/test dist/bench
+	@node_modules/.bin/tsc -p tools/tsconfig.tests.json
 	@touch $@
 
-$(COMPILED_TESTS): $(TOOLS) $(call sources,test bench)
-	@node tools/build.js tests
-	@touch $@
+docs: programs  ## writes docs/configuration.md and docs/commands.md from the tables in src, and the chart's alerts
+	@cp deploy/prometheus/alerts.yml deploy/helm/balsa/
+	@node --input-type=module -e "import { configurationPage } from './dist/src/config/docs.js'; \
+	  process.stdout.write(configurationPage());" > docs/configuration.md
+	@node --input-type=module -e "import { commandsPage } from './dist/src/commands/docs.js'; \
+	  process.stdout.write(commandsPage());" > docs/commands.md
 
-typecheck: $(QUICK_PACKAGES) $(TOOLS)  ## checks the types of src/, raftlog/, examples/ and console/
-	@tools/$(BIN)/tsc -p tsconfig.json
-	@tools/$(BIN)/tsc -p console
+check-release:  ## checks the version, and builds and tries the package and the image (TAG=v1.2.3 STEPS='versions package image')
+	@node tools/check-release.js '$(TAG)' $(STEPS)
 
-lint: $(QUICK_PACKAGES)  ## checks the format and style of sources and tests
-	@$(BIN)/biome check --diagnostic-level=warn
+clean:  ## removes what was built
+	@rm -rf dist .tap
 
-test:  ## type check, lint and the quick tests of every area (ONLY=part-of-a-path: just those tests, long ones too; JOBS=)
-	@$(MAKE) $(PARALLEL) $(if $(ONLY),$(if $(PROGRAM_TESTS),$(ALL_PACKAGES),$(QUICK_PACKAGES)),typecheck lint) \
-	  $(if $(PROGRAM_TESTS),$(PACKAGE),$(COMPILED)) $(COMPILED_TESTS)
-	@$(SUITE) $(if $(ONLY),,--set quick) $(TESTS)
+## Longer tests
 
 test-long: build  ## the other tests, which take more CPU time or start real servers (SHARD=1/4 for a quarter)
 	@$(SUITE) -t 1200 --set long $(call flags,SHARD) $(TESTS)
@@ -139,6 +137,8 @@ test-deploy:  ## console, metrics and deploy/ with Chromium, Prometheus, Helm an
 test-engines: build  ## changes the chart under writes, on a throw-away Kubernetes (CONTEXT= IMAGE= OLD_IMAGE= ONLY=)
 	@node --enable-source-maps dist/test/engines/main.js --from '$(FROM)' \
 	  $(if $(filter command%,$(origin CONTEXT)),--context='$(CONTEXT)') $(call flags,IMAGE OLD_IMAGE ONLY KEEP)
+
+## Random searches
 
 swarm: build  ## one random search over all features, until Ctrl-C (SEED= ROUNDS= MINUTES= FEATURES= COPIES=no SCENARIO= PLANTED= LOG=no SHRINK=yes SHIPPED=no)
 	@node --enable-source-maps $(if $(filter yes,$(SHIPPED)),--import ./dist/test/sim/shipped/rewrite.js) \
@@ -171,12 +171,14 @@ conformance-json: build  ## random JSON commands here and in valkey-json (MODULE
 conformance-search: build  ## random searches and aggregations here and in RediSearch (MODULE=redisearch.so SEED= COMMANDS=20000)
 	@SEED=$(or $(SEED),$(DRAWN)) node dist/test/conformance/search/main.js
 
+## Real processes under faults
+
 # Builds the commit FROM, and prints where.
 previous:
 	@set -e; git rev-parse --quiet --verify '$(FROM)^{commit}' >/dev/null; \
-	  if [ ! -e '$(PREVIOUS)/$(PACKAGE)' ]; then \
+	  if [ ! -e '$(PREVIOUS)/.built' ]; then \
 	    mkdir -p '$(PREVIOUS)'; git archive '$(FROM)' | tar -x --exclude biome.json -C '$(PREVIOUS)'; \
-	    $(MAKE) -s -C '$(PREVIOUS)' build >&2; \
+	    $(MAKE) -s -C '$(PREVIOUS)' build >&2; touch '$(PREVIOUS)/.built'; \
 	  fi; \
 	  echo '$(PREVIOUS)'
 
@@ -214,6 +216,8 @@ jepsen-regions: build  ## three groups and a reader in three distant regions, th
 jepsen-matrix: build  ## every kind of fault with every workload: two hours (TIME=60 LANES=1)
 	@node dist/test/jepsen/matrix.js --time '$(or $(TIME),60)' --lanes '$(or $(LANES),1)'
 
+## Benchmarks and examples
+
 bench: build  ## measures against peers in the same run (BENCH='resp cluster checkpoint')
 	@for name in $(BENCH); do echo "== bench/$$name.ts"; node dist/bench/$$name.js || exit 1; done
 
@@ -223,16 +227,6 @@ bench-against: build previous  ## rate, CPU and system calls beside those of a c
 bench-check: build  ## the benchmarks that check promises, and every other one once at a small size
 	@$(MAKE) -s bench BENCH='budget disk'
 	@$(SMALL_BENCH) $(MAKE) -s bench BENCH='$(OTHER_BENCH)'
-
-check-release:  ## checks the version, and builds and tries the package and the image (TAG=v1.2.3 STEPS='versions package image')
-	@node tools/check-release.js '$(TAG)' $(STEPS)
-
-docs: programs  ## writes docs/configuration.md and docs/commands.md from the tables in src, and the chart's alerts
-	@cp deploy/prometheus/alerts.yml deploy/helm/balsa/
-	@node --input-type=module -e "import { configurationPage } from './dist/src/config/docs.js'; \
-	  process.stdout.write(configurationPage());" > docs/configuration.md
-	@node --input-type=module -e "import { commandsPage } from './dist/src/commands/docs.js'; \
-	  process.stdout.write(commandsPage());" > docs/commands.md
 
 examples: example-raftlog example-clients  ## runs the examples
 
@@ -244,6 +238,3 @@ example-clients: build  ## ioredis and node-redis on a cluster of their own (CLI
 	@bin/balsa-cluster --port $(CLIENTS_PORT) --dir dist/example-clients \
 	  -- node dist/examples/clients.js $(CLIENTS_PORT)
 	@rm -rf dist/example-clients
-
-clean:  ## removes what was built
-	@rm -rf dist .tap

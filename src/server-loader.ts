@@ -7,7 +7,6 @@ import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 import { workerData } from 'node:worker_threads';
-import { gunzipSync } from 'node:zlib';
 import type { LoaderHooks } from './threads.ts';
 import { CodeCache, userCacheFolders } from './world/service/code-cache.ts';
 import {
@@ -27,14 +26,11 @@ const COLD_PERIODS = 4;
 const IDLE_UTILIZATION = 0.1;
 /** It counts as busy if it uses more of a core than this. */
 const BUSY_UTILIZATION = 0.2;
-/** About the size of the server's bundle, so that it is decompressed in one piece. */
-const SOURCE_BYTES: number = 4 * 1024 * 1024;
 
-/** What tools/bundle.js wraps the bundle in. */
+/** What tools/server-script.ts wraps the bundle in. */
 type Program = (
   require: NodeJS.Require,
-  load: (id: string) => unknown,
-  url: string,
+  importMeta: Pick<ImportMeta, 'url'>,
 ) => Promise<{ readonly hooks: LoaderHooks }>;
 
 let serverFlags = SERVER_FLAGS;
@@ -43,7 +39,7 @@ if (!(workerData as ServiceStart).isOwned) resetHeapFlags();
 useFlags('usual');
 const url = new URL('./server-script.js', import.meta.url);
 const filename = fileURLToPath(url);
-const source = readSource();
+const source = readFileSync(filename, 'utf8');
 const cache = new CodeCache({
   folders: [fileURLToPath(new URL('../cache', url)), ...userCacheFolders(process.env)],
   source,
@@ -55,14 +51,6 @@ const script = compile();
 function useFlags(which: 'usual' | 'server'): void {
   setCompilerFlags(which === 'usual' ? USUAL_FLAGS : serverFlags);
   setParallelScavenges(which === 'usual');
-}
-
-/** In the package the file is empty, and a compressed one stands beside it (tools/shrink.js). */
-function readSource(): string {
-  return (
-    readFileSync(filename, 'latin1') ||
-    gunzipSync(readFileSync(`${filename}.gz`), { chunkSize: SOURCE_BYTES }).toString('latin1')
-  );
 }
 
 function compile(): Script {
@@ -103,7 +91,7 @@ function afterPeriods(count: number, state: 'idle' | 'busy', callback: () => voi
 
 const program = script.runInThisContext() as Program;
 // A rejection ends the thread with an error.
-void program(createRequire(url), (id) => import(id), url.href).then(({ hooks }) => {
+void program(createRequire(url), { url: url.href }).then(({ hooks }) => {
   hooks.ready = (): void => {
     useFlags('server');
     afterPeriods(COLD_PERIODS, 'busy', () => {

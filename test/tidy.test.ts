@@ -68,6 +68,17 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     'redis-files',
     'status',
   ],
+  released: [
+    'base',
+    'resp',
+    'slots',
+    'keyspace',
+    'commands',
+    'world',
+    'replica',
+    'redis-files',
+    'server',
+  ],
   library: ['base', 'world', 'config'],
   'threads.ts': ['replica'],
   'server-thread.ts': ['base', 'world', 'config', 'replica', 'server', 'threads.ts'],
@@ -136,20 +147,19 @@ const WORLDLY: readonly string[] = [
 
 /** Started by name: by files in bin, by make, on demand, or as a process of its own. */
 const ENTRY_POINTS: readonly string[] = [
-  'src/lua/binary/patches.ts',
   ...MAINS,
   'src/admin/describe-entry.ts',
   'src/commands/docs.ts',
   'src/config/docs.ts',
   'src/keepalive.ts',
-  'src/library/declarations.ts',
   'src/library/start.ts',
-  'src/server/schemas/schemas.ts',
+  'src/released/retired.ts',
   'src/base/peer-json/validators.d.ts',
-  'src/world/http/bridge.ts',
+  'src/replica/msgpackr.d.ts',
   'src/world/http/real-http.ts',
   'raftlog/cli.ts',
   'raftlog/index.ts',
+  'tools/generate.ts',
   'test/engines/main.ts',
   'test/jepsen/hosts/routes.ts',
   'test/jepsen/main.ts',
@@ -182,7 +192,7 @@ const ENTRY_POINTS: readonly string[] = [
 
 const UNFINISHED = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'XX' + 'X'].join('|')})\\b`);
 
-const files = readSourceTree(['src', 'raftlog', 'test', 'bench', 'examples']);
+const files = readSourceTree(['src', 'raftlog', 'test', 'bench', 'examples', 'tools']);
 const productive = files.filter((file) => /^(src|raftlog)\//.test(file.path));
 
 /** `base` for `src/base/ids.ts`, `main.ts` for `src/main.ts`, `raftlog`, `test` … for the others. */

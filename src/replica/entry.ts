@@ -1,4 +1,4 @@
-import { Packr, Unpackr } from 'msgpackr';
+import { Packr, Unpackr } from 'msgpackr/index-no-eval';
 import { BUFFER_METHODS } from '../base/bytes.ts';
 import type { FeatureLevel } from '../base/feature-level.ts';
 import { asLogIndex, asNodeId, type LogIndex } from '../base/ids.ts';

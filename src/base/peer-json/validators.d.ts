@@ -1,4 +1,4 @@
-/** The module that tools/schemas.js generates from `src/server/schemas`. */
+/** The module that tools/schemas.ts generates from `src/server/schemas`. */
 
 export type SchemaName =
   | 'hello'

@@ -1,4 +1,4 @@
-import { Packr } from 'msgpackr';
+import { Packr } from 'msgpackr/index-no-eval';
 import { asLogIndex, asTerm, type Term } from '../../base/ids.ts';
 import type { EntryHeader } from '../../replica/entry-header.ts';
 import { readNumbers } from '../../replica/links/packed-numbers.ts';

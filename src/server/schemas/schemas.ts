@@ -1,5 +1,5 @@
 /**
- * The JSON that servers send each other and store. tools/schemas.js compiles these into `validators.js`,
+ * The JSON that servers send each other and store. tools/schemas.ts compiles these into `validators.js`,
  * for `base/peer-json/read.ts`. That runs before any package is installed, so this folder imports none.
  */
 

@@ -17,8 +17,6 @@ import {
 import path from 'node:path';
 
 const DIGEST_BYTES = 20;
-/** The build ends a script with a hash of its text, which lies within so many characters. */
-const TAIL = 200;
 const WRITABLE_BY_OTHERS = 0o022;
 const ROOT_USER = 0;
 const IS_WINDOWS: boolean = process.platform === 'win32';
@@ -115,7 +113,7 @@ export class CodeCache {
   }
 
   #digest(code: Buffer): Buffer {
-    return createHash('sha1').update(this.#setup.source.slice(-TAIL)).update(code).digest();
+    return createHash('sha1').update(this.#setup.source).update(code).digest();
   }
 }
 

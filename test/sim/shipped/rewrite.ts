@@ -4,9 +4,9 @@
  */
 import { type LoadHook, register } from 'node:module';
 import { isMainThread } from 'node:worker_threads';
+import { plainMembers } from '../../../tools/plain-members.ts';
 
 const DIST = new URL('../../../', import.meta.url);
-const { plainMembers } = await import(new URL('../tools/plain-members.js', DIST).href);
 
 /** The simulated machines are among them only for speed. */
 const FOLDERS = ['src/', 'raftlog/', 'test/sim/machine/'];
@@ -14,7 +14,7 @@ const FOLDERS = ['src/', 'raftlog/', 'test/sim/machine/'];
 export const load: LoadHook = async (url, context, next) => {
   const loaded = await next(url, context);
   const isRewritten = FOLDERS.some((folder) => url.startsWith(DIST + folder));
-  return isRewritten ? { ...loaded, source: plainMembers(String(loaded.source)) } : loaded;
+  return isRewritten ? { ...loaded, source: String(plainMembers(String(loaded.source))) } : loaded;
 };
 
 // Node.js loads this file again in the thread that runs the hook.

@@ -1,21 +1,13 @@
 import { execFile } from 'node:child_process';
-import {
-  cpSync,
-  mkdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { createRequire } from 'node:module';
+import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { nodeFileTrace } from '@vercel/nft';
+import * as esbuild from 'esbuild';
 import t from 'tap';
-import { inCheckout } from '../../checkout.ts';
+import { inCheckout, ROOT } from '../../checkout.ts';
 import { temporaryFolder } from '../../support/real-cluster.ts';
 
-const esbuild = createRequire(inCheckout('tools/package.json'))('esbuild');
 const app = temporaryFolder('deployed');
 const inApp = (file: string): string => path.join(app, file);
 const inPackage = (file: string): string => inApp(`node_modules/balsa/${file}`);
@@ -48,14 +40,12 @@ function runAfter(code: string): Promise<string> {
   return runWith(loader, `${code};\n${readFileSync(loader, 'utf8')}`);
 }
 
-// The package has only the files that tracers are told of.
-t.before(() => {
-  const list = readFileSync(inCheckout('dist/bundle/library/traced-files.js'), 'utf8');
-  const traced = [...list.matchAll(/'(?:\.\.\/){3}(.*?)'/g)].map(([, file]) => file);
-  const entries = ['package.json', 'dist/bundle/library/start.js', 'dist/bundle/library/start.cjs'];
-  for (const file of [...entries, ...traced]) cpSync(inCheckout(file), inPackage(file));
-  mkdirSync(inApp('node_modules/level'));
-  symlinkSync(inCheckout('node_modules/level/index.js'), inApp('node_modules/level/index.js'));
+// The application has only the files that a tracer finds.
+t.before(async () => {
+  const entries = ['js', 'cjs'].map((type) => inCheckout(`dist/bundle/library/start.${type}`));
+  const { fileList } = await nodeFileTrace(entries, { base: ROOT });
+  for (const file of fileList)
+    cpSync(inCheckout(file), file.startsWith('node_modules') ? inApp(file) : inPackage(file));
   writeFileSync(inApp('app.cjs'), `const { start } = require('balsa'); ${USE}`);
   writeFileSync(inApp('app.mjs'), `import { start } from 'balsa'; ${USE}`);
 });
@@ -83,15 +73,24 @@ t.test('a bundle runs on the traced files, and says if they are not installed', 
   }
 });
 
+t.test('the traced files have the libraries that a node loads on demand', async (t) => {
+  // Only `balsa-cluster --tls` uses these.
+  const notForNodes = ['@peculiar/x509', 'reflect-metadata'];
+  const { dependencies } = JSON.parse(readFileSync(inCheckout('package.json'), 'utf8'));
+  for (const name of Object.keys(dependencies).filter((name) => !notForNodes.includes(name)))
+    t.ok(existsSync(inApp(`node_modules/${name}`)), name);
+});
+
 t.test('a missing file is named', async (t) => {
   for (const file of [
-    'bundle/main.cjs',
-    'bundle/server-script.js',
-    'lua/stock.wasm',
-    'node_modules/hash-wasm',
+    'balsa/dist/bundle/main.cjs',
+    'balsa/dist/bundle/server-script.js',
+    'balsa/dist/lua/metered.wasm',
+    'wasmoon-lua5.1/dist/liblua5.1.wasm',
+    'hash-wasm',
   ]) {
     const expected = new RegExp(`^BAD_INSTALL .*${path.basename(file)}.*nstall balsa`);
-    t.match(await runWith(inPackage(`dist/${file}`), null), expected);
+    t.match(await runWith(inApp(`node_modules/${file}`), null), expected);
   }
 });
 

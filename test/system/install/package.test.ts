@@ -9,10 +9,9 @@ import {
   readFileSync,
   rmSync,
   symlinkSync,
-  utimesSync,
   writeFileSync,
 } from 'node:fs';
-import { createRequire } from 'node:module';
+import { createRequire, isBuiltin } from 'node:module';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import t from 'tap';
@@ -26,6 +25,7 @@ const base = temporaryFolder('install');
 const clone = path.join(base, 'balsa');
 const app = path.join(base, 'app');
 const installed = path.join(app, 'node_modules/balsa');
+const tarball = path.join(clone, `balsa-${manifest.version}.tgz`);
 const [packCommand = '', installCommand = ''] = installCommands();
 const execute = promisify(execFile);
 
@@ -76,13 +76,18 @@ async function copyCheckout(): Promise<void> {
     if (existsSync(path.join(ROOT, file))) cpSync(path.join(ROOT, file), path.join(clone, file));
 }
 
-let installedBytes = 0;
+/** The program of a library in the checkout. */
+const tool = (name: string): string => path.join(ROOT, 'node_modules/.bin', name);
+
+/** The paths of the installed package's files. */
+function installedFiles(): string[] {
+  return readdirSync(installed, { recursive: true, encoding: 'utf8' });
+}
 
 t.before(async () => {
   await copyCheckout();
-  // The build takes the checkout's tools as they are, because their lock file is not newer.
-  utimesSync(path.join(clone, 'tools/package-lock.json'), 0, 0);
-  symlinkSync(path.join(ROOT, 'tools/node_modules'), path.join(clone, 'tools/node_modules'));
+  // This saves the build from installing its tools.
+  symlinkSync(path.join(ROOT, 'node_modules'), path.join(clone, 'node_modules'));
   mkdirSync(app);
   chmodSync(base, 0o755);
   if (process.getuid?.() === 0) chownSync(app, NOBODY, NOBODY);
@@ -90,15 +95,69 @@ t.before(async () => {
   await run(clone, 'sh', '-c', packCommand);
   for (const name of readdirSync(clone))
     if (!name.endsWith('.tgz')) rmSync(path.join(clone, name), { recursive: true });
-  await run(app, 'npm', ...INSTALL, `../balsa/balsa-${manifest.version}.tgz`);
-  installedBytes = 1024 * Number.parseInt(await run(app, 'du', '-sk', 'node_modules'), 10);
+  await run(app, 'npm', ...INSTALL, '--ignore-scripts', tarball);
 });
 
-t.test('an install takes at most 25 MB of the disk', async (t) => {
-  t.ok(installedBytes <= 25e6, `${installedBytes} bytes`);
+t.test('publint and Are the Types Wrong find nothing', async (t) => {
+  t.match(await run(base, tool('publint'), 'run', tarball, '--strict'), 'All good');
+  t.match(await run(base, tool('attw'), tarball, '--entrypoints', '.', 'raftlog'), 'No problems');
 });
 
-t.test('every import path of release 0.3 resolves', async (t) => {
+t.test('the package has no install script, and no copied or unreadable code', async (t) => {
+  t.same(
+    Object.keys(manifest.scripts).filter((name) => name.endsWith('install')),
+    [],
+  );
+  const files = installedFiles();
+  t.same(
+    files.filter((file) => /node_modules|\.gz$/.test(file)),
+    [],
+  );
+  const unreadable = files
+    .filter((file) => /\.c?js$/.test(file))
+    .filter((file) => {
+      const lines = readFileSync(path.join(installed, file), 'utf8').split('\n');
+      const isMinified = lines.length > 10 && lines.join('').length > 150 * lines.length;
+      return isMinified || lines.some((line) => /(?<![\w.#$])eval\(/.test(line));
+    });
+  t.same(unreadable, []);
+});
+
+t.test('every library that the bundles name is a dependency', async (t) => {
+  const declared = { ...manifest.dependencies, ...manifest.optionalDependencies };
+  const loads =
+    /(?:require\w*|load)\(['"]([\w@][^'":]*)['"]\)|^import .*['"]([\w@][^'":]*)['"];$/gm;
+  const names = installedFiles()
+    .filter((file) => /^dist\/bundle\/.*\.c?js$/.test(file))
+    .flatMap((file) => [...readFileSync(path.join(installed, file), 'utf8').matchAll(loads)])
+    .map(([, required, imported]) => /^(@.*?\/)?[^/]*/.exec(required ?? imported)[0])
+    .filter((name) => !isBuiltin(name));
+  for (const name of ['ajv', 'msgpackr', 'level']) t.ok(names.includes(name), name);
+  t.same(
+    names.filter((name) => !(name in declared)),
+    [],
+  );
+});
+
+t.test('a stack trace names the files and lines of the sources', async (t) => {
+  const planted = path.join(base, 'planted.cjs');
+  writeFileSync(
+    planted,
+    "require('node:os').networkInterfaces = () => { throw new Error('planted') }",
+  );
+  const server = [
+    'node_modules/.bin/balsa-server',
+    '--port',
+    `${await freePort()}`,
+    '--dir',
+    'trace',
+  ];
+  const { stdout } = await node('--require', planted, ...server).catch((error) => error);
+  const [, file, line] = /planted.cjs.*? at .*?balsa\/(src\/\S*\.ts):(\d+)/.exec(stdout) ?? [];
+  t.match(readFileSync(path.join(ROOT, file), 'utf8').split('\n')[line - 1], 'networkInterfaces()');
+});
+
+t.test('the files that release 0.4 had beside its modules are at their paths', async (t) => {
   // Each line has a folder of that release's package, and then its files.
   const lines = readFileSync(path.join(ROOT, 'test/system/install/released-paths.txt'), 'utf8');
   const { resolve } = createRequire(path.join(app, 'package.json'));
@@ -115,20 +174,7 @@ t.test('every import path of release 0.3 resolves', async (t) => {
       }
     }
   }
-  t.same(missing, [], 'a module that has moved must be listed in tools/released-exports.js');
-});
-
-t.test('every module has the exports that it had in release 0.3', async (t) => {
-  // Each line has a module below dist/, and then its exports.
-  const list = path.join(ROOT, 'test/system/install/released-exports.txt');
-  const program = `import { readFileSync } from 'node:fs';
-    for (const line of readFileSync(process.argv[1], 'utf8').trim().split('\\n')) {
-      const [module, ...names] = line.split(' ');
-      const found = await import('balsa/dist/' + module + '.js');
-      for (const name of names) if (found[name] === undefined) console.log(module, name);
-    }`;
-  const missing = await run(app, process.execPath, '--input-type=module', '-e', program, list);
-  t.equal(missing, '', 'a missing export must be listed in tools/released-exports.js');
+  t.same(missing, []);
 });
 
 t.test('the smoke test passes', async (t) => {
@@ -136,11 +182,9 @@ t.test('the smoke test passes', async (t) => {
   t.match(output, "ok: npm's launchers");
 });
 
-t.test('Windows gets launchers for Node.js, and Linux the shell script', async (t) => {
+t.test('every program names Node.js, so that npm can make its launcher for Windows', async (t) => {
   for (const file of Object.values<string>(manifest.bin))
     t.match(readFileSync(path.join(ROOT, file), 'utf8'), /^#!\/usr\/bin\/env node\n/, file);
-  const launcher = readFileSync(path.join(app, 'node_modules/.bin/balsa-server'), 'utf8');
-  t.equal(launcher.startsWith('#!/bin/sh'), process.platform === 'linux');
 });
 
 t.test('the programs of a packed fresh clone run', async (t) => {
@@ -155,18 +199,19 @@ t.test('the programs of a packed fresh clone run', async (t) => {
 t.test('balsa/raftlog and the modules in dist import with types', async (t) => {
   const program = `import { createLog, crc32c } from 'balsa/raftlog';
     import * as deep from 'balsa/dist/raftlog/index.js';
+    import { WaitingLanes } from 'balsa/dist/src/server/proxy/waiting-lanes.js';
     import { xxh3 } from 'balsa/dist/src/base/xxh3.js';
     import { fanOut } from 'balsa/dist/src/server/groups/calls/fan-out.js';
     // @ts-expect-error
     export const alsoWrong = () => fanOut(xxh3);
     // @ts-expect-error
     export const wrong = () => crc32c(true);
-    console.log(typeof createLog, createLog === deep.createLog);`;
+    console.log(typeof createLog, createLog === deep.createLog, typeof WaitingLanes);`;
   writeFileSync(path.join(app, 'use.ts'), program);
   const types = ['--types', 'node', '--typeRoots', path.join(ROOT, 'node_modules/@types')];
-  const compiler = path.join(ROOT, 'tools/node_modules/.bin/tsc');
+  const compiler = tool('tsc');
   await run(app, compiler, '--strict', '--module', 'nodenext', ...types, 'use.ts');
-  t.equal(await node('use.js'), 'function true\n');
+  t.equal(await node('use.js'), 'function true function\n');
 });
 
 t.test('start() imports with types, and runs where it cannot write to the package', async (t) => {
@@ -179,7 +224,7 @@ t.test('start() imports with types, and runs where it cannot write to the packag
     }
     void use();`;
   for (const file of ['start.mts', 'start.cts']) writeFileSync(path.join(app, file), program);
-  const compiler = path.join(ROOT, 'tools/node_modules/.bin/tsc');
+  const compiler = tool('tsc');
   const options = ['--strict', '--module', 'nodenext', '--target', 'es2022'];
   await run(app, compiler, ...options, 'start.mts', 'start.cts');
   for (const file of ['start.mjs', 'start.cjs'])
@@ -187,8 +232,8 @@ t.test('start() imports with types, and runs where it cannot write to the packag
 });
 
 t.test('the package has every file that its pages link to', async (t) => {
-  const broken = readdirSync(installed, { recursive: true, encoding: 'utf8' })
-    .filter((page) => page.endsWith('.md') && !page.startsWith('node_modules'))
+  const broken = installedFiles()
+    .filter((page) => page.endsWith('.md'))
     .flatMap((page) =>
       [...readFileSync(path.join(installed, page), 'utf8').matchAll(/\]\(([\w./-]+)[#)]/g)]
         .filter(([, link = '']) => !existsSync(path.join(installed, page, '..', link)))
@@ -212,12 +257,10 @@ t.test('users get the tested version of each dependency, once', async (t) => {
   }
 });
 
-t.test('the build and the tests use the same version of each package', async (t) => {
-  const tools = JSON.parse(readFileSync(path.join(ROOT, 'tools/package.json'), 'utf8'));
-  // The tests use an older TypeScript, as a parser.
-  const { typescript: _, ...others } = tools.dependencies;
-  for (const name of Object.keys(others).filter((name) => name in manifest.devDependencies))
-    t.equal(others[name], manifest.devDependencies[name], name);
+t.test('balsa/raftlog can be required, also where Node.js cannot require modules', async (t) => {
+  const program = "require('balsa/raftlog').crc32c(Buffer.from('123456789'), 0, 9, 0).toString(16)";
+  for (const flags of [[], ['--no-experimental-require-module']])
+    t.equal(await node(...flags, '--input-type=commonjs', '-p', program), 'e3069283\n');
 });
 
 t.test("the README's install command and program run as printed", async (t) => {

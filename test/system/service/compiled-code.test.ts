@@ -25,8 +25,7 @@ t.test(
     mkdirSync(own('dist'));
     for (const file of ['package.json', 'bin', 'dist/bundle'])
       cpSync(path.join(ROOT, file), own(file), { recursive: true });
-    for (const file of ['node_modules', 'dist/lua', 'dist/node_modules'])
-      symlinkSync(path.join(ROOT, file), own(file));
+    for (const file of ['node_modules', 'dist/lua']) symlinkSync(path.join(ROOT, file), own(file));
     // Permissions would not stop root.
     writeFileSync(own('dist/cache'), '');
     Object.assign(process.env, { CACHE_DIRECTORY: own('cache'), NODE_OPTIONS: '' });

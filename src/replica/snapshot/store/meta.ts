@@ -1,4 +1,4 @@
-import { Packr, Unpackr } from 'msgpackr';
+import { Packr, Unpackr } from 'msgpackr/index-no-eval';
 import { crc32c } from '../../../../raftlog/index.ts';
 import { FIRST_LEVEL, NEWEST_LEVEL, unsupportedLevel } from '../../../base/feature-level.ts';
 import { asLogIndex, asTerm, asUnixMs, type LogIndex, type Term } from '../../../base/ids.ts';
