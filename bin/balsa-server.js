@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// What npm installs as `balsa-server`, on every system. The file of that name also sets up glibc's allocator.
+// What npm installs as `balsa-server`. Unlike the file of that name it needs no shell, which Windows lacks.
 import { createRequire } from 'node:module';
 
 createRequire(import.meta.url)('../dist/bundle/main.cjs');

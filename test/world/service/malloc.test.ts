@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { MALLOC_SETTINGS } from '../../../src/world/service/malloc.ts';
-import { inCheckout } from '../../checkout.ts';
+import { compiledUrl, inCheckout } from '../../checkout.ts';
 
 const SETTINGS = Object.entries(MALLOC_SETTINGS).map(([name, value]) => `${name}=${value}`);
 
@@ -27,4 +27,19 @@ t.test('bin/balsa-server passes them to Node.js, unless they are set', async (t)
   };
   t.has(seen({}), MALLOC_SETTINGS);
   t.has(seen({ MALLOC_ARENA_MAX: '8' }), { ...MALLOC_SETTINGS, MALLOC_ARENA_MAX: '8' });
+});
+
+const skip =
+  !('execve' in process && process.platform === 'linux') && 'needs Node.js 22.15 on Linux';
+const PROGRAM = `import { execWithMallocSettings } from '${compiledUrl('src/world/service/malloc.ts')}';
+  execWithMallocSettings();
+  const { env, argv, ppid } = process;
+  console.log(env.MALLOC_ARENA_MAX, env.MALLOC_TRIM_THRESHOLD_, argv[2], ppid);`;
+
+t.test('a process without them is replaced, unless it would lose a file', { skip }, async (t) => {
+  const program = `${t.testdir({ 'program.mjs': PROGRAM })}/program.mjs`;
+  const env = { MALLOC_ARENA_MAX: '8' };
+  const run = (word) => execFileSync(process.execPath, [program, word], { env, encoding: 'utf8' });
+  t.equal(run('a b'), `8 8388608 a b ${process.pid}\n`);
+  t.equal(run('/dev/fd/63'), `8 undefined /dev/fd/63 ${process.pid}\n`);
 });
