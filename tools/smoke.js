@@ -64,6 +64,11 @@ async function withServer(options, use) {
   }
 }
 
+function admin(...args) {
+  const program = require.resolve('balsa/bin/balsa-admin');
+  execFileSync(process.execPath, [program, ...args], { stdio: 'pipe', timeout: TIMEOUT });
+}
+
 async function tryCluster() {
   const options = {
     nodes: 3,
@@ -81,6 +86,9 @@ async function tryCluster() {
     assert.equal(await ask(cluster, SCRIPT), ':42');
     await old.restart();
     assert.equal(await ask(old, 'GET n'), '42');
+    const backup = path.join(scratch, 'smoke.balsa');
+    admin('backup', '--from', `${old.host}:${old.ports.port}`, backup);
+    admin('verify', backup);
   });
   await withServer(options, async (cluster) => {
     assert.equal(await ask(cluster, 'GET key'), 'value');
@@ -124,7 +132,7 @@ function tryLaunchers() {
 }
 
 const STEPS = {
-  'three nodes, a script, a leader kill and a restart with the data': tryCluster,
+  'three nodes, a script, a leader kill, a backup and a restart with the data': tryCluster,
   'the console, metrics and the lock of a lone node': tryLoneNode,
   'a host that ends leaves no data': () => tryHost(''),
   'a host that is killed leaves no data': () => tryHost("process.kill(process.pid, 'SIGKILL')"),

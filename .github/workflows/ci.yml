@@ -49,5 +49,5 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 22
-      # It packs and installs the package, then tries three nodes, a script, a leader kill and a restart.
+      # It packs and installs the package, then tries three nodes, a script, a leader kill, a backup and a restart.
       - run: node tools/smoke.js

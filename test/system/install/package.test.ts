@@ -271,7 +271,7 @@ t.test("the README's install command and program run as printed", async (t) => {
   t.equal(await node('app.mjs'), `${shownOutput(program)}\n`);
 });
 
-// For a git URL npm installs all test packages and builds twice, which takes a minute.
+// For a git URL npm installs all test packages, which takes a minute.
 const skip = process.env['INSTALL_FROM_GIT'] !== 'yes' && 'set INSTALL_FROM_GIT=yes';
 
 t.test('a global install from a git URL runs', { skip }, async (t) => {
