@@ -1,21 +1,33 @@
 /**
  * Package managers run this before they pack a clone or install from a git URL. Bun does so without the
- * development dependencies, and so does `npm pack` in a fresh clone. Those are then installed for the build alone.
+ * development dependencies, and so does `npm pack` in a fresh clone. Those are then installed for this build alone.
  */
 import { execSync } from 'node:child_process';
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, renameSync, rmSync } from 'node:fs';
 
-// Standard output belongs to the package manager, as in `npm pack --json`.
-const run = (command, env) =>
-  execSync(command, { stdio: ['ignore', 2, 2], env: { ...process.env, ...env } });
+/** These override what an outer npm passes down in the environment. */
+const FLAGS = '--include=dev --include=optional --global=false --location=project --dry-run=false';
+
+/** Standard output belongs to the package manager, as in `npm pack --json`. */
+function run(command) {
+  execSync(command, { stdio: ['ignore', 2, 2] });
+}
+
+function buildWithOwnTools() {
+  // The package manager may have put the versions here that its project cannot share.
+  const hasLibraries = existsSync('node_modules');
+  if (hasLibraries) renameSync('node_modules', 'node_modules.kept');
+  try {
+    run(`npm ci --ignore-scripts --workspaces=false --no-audit --no-fund ${FLAGS}`);
+    run('npm run --silent build');
+  } finally {
+    rmSync('node_modules', { recursive: true, force: true });
+    if (hasLibraries) renameSync('node_modules.kept', 'node_modules');
+  }
+}
 
 // make sets this while it installs, because it builds by itself.
 if (process.env.BALSA_SKIP_BUILD !== 'yes') {
-  const isBare = !existsSync('node_modules');
-  // The flags override those that an outer npm passes down in the environment.
-  const flags =
-    '--include=dev --include=optional --global=false --location=project --dry-run=false';
-  if (isBare) run(`npm ci --ignore-scripts --workspaces=false --no-audit --no-fund ${flags}`);
-  run('npm run --silent build');
-  if (isBare) rmSync('node_modules', { recursive: true });
+  if (existsSync('node_modules/rolldown')) run('npm run --silent build');
+  else buildWithOwnTools();
 }
