@@ -2,15 +2,19 @@
  * Package managers run this before they pack a clone or install from a git URL. Bun does so without the
  * development dependencies, and so does `npm pack` in a fresh clone. Those are then installed for this build alone.
  */
-import { execSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { existsSync, renameSync, rmSync } from 'node:fs';
+import { npmCommand } from './npm.js';
 
+const BUILD = [process.execPath, 'tools/build.js'];
+const INSTALL = 'ci --ignore-scripts --workspaces=false --no-audit --no-fund';
 /** These override what an outer npm passes down in the environment. */
-const FLAGS = '--include=dev --include=optional --global=false --location=project --dry-run=false';
+const OVERRIDES =
+  '--include=dev --include=optional --global=false --location=project --dry-run=false';
 
 /** Standard output belongs to the package manager, as in `npm pack --json`. */
-function run(command) {
-  execSync(command, { stdio: ['ignore', 2, 2] });
+function run([program, ...args]) {
+  execFileSync(program, args, { stdio: ['ignore', 2, 2] });
 }
 
 function buildWithOwnTools() {
@@ -18,8 +22,8 @@ function buildWithOwnTools() {
   const hasLibraries = existsSync('node_modules');
   if (hasLibraries) renameSync('node_modules', 'node_modules.kept');
   try {
-    run(`npm ci --ignore-scripts --workspaces=false --no-audit --no-fund ${FLAGS}`);
-    run('npm run --silent build');
+    run([...npmCommand(), ...`${INSTALL} ${OVERRIDES}`.split(' ')]);
+    run(BUILD);
   } finally {
     rmSync('node_modules', { recursive: true, force: true });
     if (hasLibraries) renameSync('node_modules.kept', 'node_modules');
@@ -28,6 +32,6 @@ function buildWithOwnTools() {
 
 // make sets this while it installs, because it builds by itself.
 if (process.env.BALSA_SKIP_BUILD !== 'yes') {
-  if (existsSync('node_modules/rolldown')) run('npm run --silent build');
+  if (existsSync('node_modules/rolldown')) run(BUILD);
   else buildWithOwnTools();
 }
