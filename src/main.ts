@@ -17,7 +17,6 @@ import {
   missingFileProblem,
 } from './world/service/install-problems.ts';
 import { type LaunchInput, ownLaunchInput } from './world/service/launch-input.ts';
-import { execWithMallocSettings } from './world/service/malloc.ts';
 import type { OwnerOrder } from './world/service/owner.ts';
 import { relaunchIfNeeded } from './world/service/relaunch.ts';
 import { Service, type ServiceMessage, type ServiceStart } from './world/service/service.ts';
@@ -278,7 +277,4 @@ function run(input: LaunchInput): void {
 // Files a node writes are for its owner alone: data, log and backups.
 process.umask(0o077);
 if (isDaemon()) process.once('message', run);
-else {
-  execWithMallocSettings();
-  if (!relaunchIfNeeded(endSurely)) run(ownLaunchInput());
-}
+else if (!relaunchIfNeeded(endSurely)) run(ownLaunchInput());

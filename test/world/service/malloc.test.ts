@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { MALLOC_SETTINGS } from '../../../src/world/service/malloc.ts';
-import { compiledUrl, inCheckout } from '../../checkout.ts';
+import { inCheckout } from '../../checkout.ts';
 
 const SETTINGS = Object.entries(MALLOC_SETTINGS).map(([name, value]) => `${name}=${value}`);
 
@@ -29,17 +29,24 @@ t.test('bin/balsa-server passes them to Node.js, unless they are set', async (t)
   t.has(seen({ MALLOC_ARENA_MAX: '8' }), { ...MALLOC_SETTINGS, MALLOC_ARENA_MAX: '8' });
 });
 
-const skip =
-  !('execve' in process && process.platform === 'linux') && 'needs Node.js 22.15 on Linux';
-const PROGRAM = `import { execWithMallocSettings } from '${compiledUrl('src/world/service/malloc.ts')}';
-  execWithMallocSettings();
-  const { env, argv, ppid } = process;
-  console.log(env.MALLOC_ARENA_MAX, env.MALLOC_TRIM_THRESHOLD_, argv[2], ppid);`;
+const canRestart = 'execve' in process && process.platform === 'linux';
+/** Runs npm's launcher, and prints what it has when it loads the server. */
+const SPY = `require('node:module')._extensions['.cjs'] = () =>
+  console.log(process.env.MALLOC_ARENA_MAX, process.env.MALLOC_TRIM_THRESHOLD_, process.ppid,
+    require('node:fs').readFileSync(process.argv[2], 'utf8').trim());`;
 
-t.test('a process without them is replaced, unless it would lose a file', { skip }, async (t) => {
-  const program = `${t.testdir({ 'program.mjs': PROGRAM })}/program.mjs`;
-  const env = { MALLOC_ARENA_MAX: '8' };
-  const run = (word) => execFileSync(process.execPath, [program, word], { env, encoding: 'utf8' });
-  t.equal(run('a b'), `8 8388608 a b ${process.pid}\n`);
-  t.equal(run('/dev/fd/63'), `8 undefined /dev/fd/63 ${process.pid}\n`);
+t.test("npm's launcher restarts with them, if it can and loses no file", async (t) => {
+  const cwd = t.testdir({ 'spy.cjs': SPY, 'a b': 'text' });
+  const run = (words, flags = '') => {
+    const line = `exec "$0" ${flags} --require ./spy.cjs "$1" ${words}`;
+    const args = ['--norc', '-c', line, process.execPath, inCheckout('bin/balsa-server.js')];
+    return execFileSync('bash', args, { cwd, env: { MALLOC_ARENA_MAX: '8' }, encoding: 'utf8' });
+  };
+  for (const words of ["'a b'", '<(echo text)'])
+    t.equal(run(words), `8 ${canRestart ? 8388608 : undefined} ${process.pid} text\n`, words);
+  const unchanged = `8 undefined ${process.pid} text\n`;
+  for (const words of ["/dev/fd/7 7<'a b'", '/dev/fd/3 3<<<text', "'a b' 9>lock"])
+    t.equal(run(words), unchanged, words);
+  if (canRestart)
+    t.equal(run("'a b'", "--no-warnings --permission --allow-fs-read='*'"), unchanged);
 });
