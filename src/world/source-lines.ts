@@ -6,7 +6,8 @@ import { readFileSync } from 'node:fs';
 import { createRequire, SourceMap } from 'node:module';
 import path from 'node:path';
 
-const COMPILED_LOCATION = /\bdist[\\/]((?:[\w-]+[\\/])+[\w.-]+\.c?js):(\d+):(\d+)/g;
+/** It begins at the last `dist` of a path, because the package may be installed below another. */
+const COMPILED_LOCATION = /\bdist[\\/]((?:(?!dist[\\/])[\w-]+[\\/])+[\w.-]+\.c?js):(\d+):(\d+)/g;
 
 /** By the compiled file's path below dist/; null: it has no map. */
 const maps: Map<string, SourceMap | null> = new Map();
