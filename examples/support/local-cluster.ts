@@ -280,7 +280,7 @@ async function makeCertificates(folder: string): Promise<void> {
   if (existsSync(path.join(folder, 'client.key'))) return;
   const { TestAuthority } = await import('./certificates.ts').catch((cause: Error) => {
     throw new UserError(
-      `Cannot create certificates: ${cause.message}. --tls needs Node 20.19, 22.12 or newer`,
+      `Cannot create certificates: ${cause.message}. --tls needs Node 20.19, 22.12 or newer and balsa's optional dependencies`,
       { cause },
     );
   });

@@ -74,10 +74,8 @@ t.test('a bundle runs on the traced files, and says if they are not installed', 
 });
 
 t.test('the traced files have the libraries that a node loads on demand', async (t) => {
-  // Only `balsa-cluster --tls` uses these.
-  const notForNodes = ['@peculiar/x509', 'reflect-metadata'];
   const { dependencies } = JSON.parse(readFileSync(inCheckout('package.json'), 'utf8'));
-  for (const name of Object.keys(dependencies).filter((name) => !notForNodes.includes(name)))
+  for (const name of Object.keys(dependencies))
     t.ok(existsSync(inApp(`node_modules/${name}`)), name);
 });
 
