@@ -1,6 +1,6 @@
 /**
- * Writes a module that names all that the nodes of `start()` load. It never runs. Tracers such as
- * `@vercel/nft` read it to learn what a deployment needs, since they cannot follow computed paths.
+ * Writes modules that name all that the nodes of `start()` load. They never run. Tracers such as
+ * `@vercel/nft` read them to learn what a deployment needs, since they cannot follow computed paths.
  */
 import { readdirSync, statSync, writeFileSync } from 'node:fs';
 
@@ -28,15 +28,18 @@ export function writeTracedFiles(): void {
     ),
   ).filter((file) => statSync(file).isFile() && !NOT_FOR_NODES.test(file));
   const read = (file: string): string => `readFileSync(new URL('${file}', import.meta.url));`;
-  const lines = [
+  write('traced-files.js', [
     "import { readFileSync } from 'node:fs';",
-    "import { createRequire } from 'node:module';",
-    ...SERVED.map((id) => `import '${id}';`),
-    'const require = createRequire(import.meta.url);',
+    ...[...SERVED, './traced-libraries.cjs'].map((id) => `import '${id}';`),
+    ...[...READ, ...own.map((file) => `../../../${file}`)].map(read),
+  ]);
+  // Only Turbopack finds a library's file by a URL, and only the other tracers by `require.resolve`.
+  write('traced-libraries.cjs', [
     ...REQUIRED.map((id) => `require('${id}');`),
-    // Turbopack understands the first of these forms, and @vercel/nft the second.
-    ...READ.flatMap((id) => [read(id), `import.meta.resolve('${id}');`]),
-    ...own.map((file) => read(`../../../${file}`)),
-  ];
-  writeFileSync('dist/bundle/library/traced-files.js', `${lines.join('\n')}\n`);
+    ...READ.map((id) => `require.resolve(/* turbopackIgnore: true */ '${id}');`),
+  ]);
+}
+
+function write(name: string, lines: readonly string[]): void {
+  writeFileSync(`dist/bundle/library/${name}`, `${lines.join('\n')}\n`);
 }
