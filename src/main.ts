@@ -20,8 +20,8 @@ import { type LaunchInput, ownLaunchInput } from './world/service/launch-input.t
 import type { OwnerOrder } from './world/service/owner.ts';
 import { relaunchIfNeeded } from './world/service/relaunch.ts';
 import { Service, type ServiceMessage, type ServiceStart } from './world/service/service.ts';
+import { stackOf } from './world/service/source-lines.ts';
 import { startWatchdog } from './world/service/watchdog.ts';
-import { stackOf } from './world/source-lines.ts';
 
 /** Milliseconds a thread may take to end. */
 const END_PATIENCE = 1000;

@@ -47,9 +47,9 @@ import { unsyncableFolder } from './world/real-files.ts';
 import { listDirectory, readConfigFile } from './world/service/launch-input.ts';
 import type { OwnerOrder } from './world/service/owner.ts';
 import type { ServiceMessage, ServiceStart } from './world/service/service.ts';
+import { stackOf } from './world/service/source-lines.ts';
 import { isUnderSystemd } from './world/service/systemd.ts';
 import { declareTemporary } from './world/service/temporary-data.ts';
-import { stackOf } from './world/source-lines.ts';
 import type { Timers, World } from './world/world.ts';
 
 export const hooks: LoaderHooks = {

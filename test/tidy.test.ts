@@ -157,6 +157,7 @@ const ENTRY_POINTS: readonly string[] = [
   'src/base/peer-json/validators.d.ts',
   'src/replica/msgpackr.d.ts',
   'src/world/http/real-http.ts',
+  'src/world/service/malloc.ts',
   'raftlog/cli.ts',
   'raftlog/index.ts',
   'tools/generate.ts',

@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline';
 import { readOnlyNodeFiles } from '../../raftlog/index.ts';
 import { openLevelMirror } from '../world/level-mirror.ts';
 import { openRealWorld } from '../world/real.ts';
-import { stackOf, withSourceLines } from '../world/source-lines.ts';
+import { stackOf, withSourceLines } from '../world/service/source-lines.ts';
 import { runAdmin } from './cli.ts';
 
 async function ask(question: string): Promise<string> {

@@ -6,7 +6,7 @@ import { setCompilerFlags, USUAL_FLAGS } from '../../src/world/service/compiler-
 import { recordCoverage } from './coverage/lines.ts';
 import { TestCounter } from './runner/test-count.ts';
 import { importUntrackedTap, runningTest } from './runner/untracked-tap.ts';
-import './strict-same.ts';
+import './runner/strict-same.ts';
 import type { Order, Outcome, Report } from './suite-process.ts';
 
 const { default: t, Test } = await importUntrackedTap();

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { withSourceLines } from '../../src/world/source-lines.ts';
+import { withSourceLines } from '../../src/world/service/source-lines.ts';
 import {
   ISOLATED,
   isListed,

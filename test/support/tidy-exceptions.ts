@@ -86,7 +86,7 @@ export const JSON_PARSERS: Readonly<Record<string, number>> = {
   'src/server/http/http-port.ts': 1,
   // What this node has written itself, and its own package.
   'src/library/installed.ts': 1,
-  'src/world/source-lines.ts': 1,
+  'src/world/service/source-lines.ts': 1,
   'src/commands/cross-group/verdict.ts': 1,
   'src/server/groups/groups-file.ts': 1,
   // Log entries and stored state. A stricter check would change how the logs of a release are applied.

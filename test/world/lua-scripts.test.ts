@@ -43,7 +43,7 @@ t.test(
 t.test('another binary than the pinned one is refused', async (t) => {
   t.throws(() => readLuaFile('metered.wasm', '#lua/stock.wasm'), {
     code: 'LUA_PROGRAM_MISMATCH',
-    message: /stock.wasm has SHA-256 cba969/,
+    message: /liblua5.1.wasm has SHA-256 cba969/,
   });
 });
 

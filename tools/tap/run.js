@@ -9,7 +9,7 @@ const [file, ...args] = process.argv.slice(2);
 const compiled = path.relative('.', file).replace(/^(test\/.*)\.ts$/, 'dist/$1.js');
 // The `before` script of .taprc comes through here too, when nothing is built yet.
 const options = compiled.startsWith('dist/')
-  ? ['--enable-source-maps', '--import', './dist/test/support/strict-same.js']
+  ? ['--enable-source-maps', '--import', './dist/test/support/runner/strict-same.js']
   : [];
 // tap adds its loaders to the NODE_OPTIONS of every child, where they would slow each server's start.
 const command = ['-u', 'NODE_OPTIONS', process.execPath, ...options, compiled, ...args];

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { withSourceLines } from '../../src/world/source-lines.ts';
-import { inCheckout } from '../checkout.ts';
+import { withSourceLines } from '../../../src/world/service/source-lines.ts';
+import { inCheckout } from '../../checkout.ts';
 
 t.test('a compiled location becomes the line of its source', async (t) => {
   const { stack } = new Error('This stands on the seventh line');
-  t.match(withSourceLines(stack), /test\/world\/source-lines\.test\.ts:7\b/);
+  t.match(withSourceLines(stack), /test\/world\/service\/source-lines\.test\.ts:7\b/);
 });
 
 t.test('a location without a map stays', async (t) => {
