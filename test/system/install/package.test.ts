@@ -59,6 +59,8 @@ async function useCluster(bin: string): Promise<string> {
   return node(path.join(bin, 'balsa-cluster'), '--port', port, '--dir', port, '--', ...command);
 }
 
+// Beside the other long tests, packing and installing can take many minutes.
+t.setTimeout(3_600_000);
 t.teardown(() => rmSync(base, { recursive: true, force: true }));
 
 /** Copies the files as they are now, committed or not, with nothing built or installed. */
