@@ -44,6 +44,20 @@ balsa rejects these commands of Redis 7.4 as unknown.
 |---|---|
 `;
 
+const MISSING_TYPES = `## Missing data types
+
+balsa lacks these types of Redis 8. Their commands get an error that names the type, also in transactions and scripts.
+[Migrating](migrating.md) says what happens to such keys in a file or on a followed server.
+
+| Type | Commands |
+|---|---|
+| Array | \`ARSET\`, \`ARGET\` and the other \`AR*\` commands |
+| Vector set | \`VADD\`, \`VSIM\` and the other \`V*\` commands. [Search](search.md) finds similar vectors in hashes and JSON. |
+| Time series | \`TS.*\` |
+| Cuckoo filter | \`CF.*\`. [Bloom filters](bloom.md) are built in. |
+| Count-min sketch, top-k, t-digest | \`CMS.*\`, \`TOPK.*\`, \`TDIGEST.*\` |
+`;
+
 /** The text of docs/commands.md. */
 export function commandsPage(): string {
   const all: readonly Command[] = [...dataCommands, ...localCommands, command].flatMap(callable);
@@ -52,7 +66,8 @@ export function commandsPage(): string {
     const members = all.filter((one) => one.group === group);
     if (members.length > 0) sections.push(section(title, members));
   }
-  return [INTRODUCTION, ...sections, NOT_HERE + MISSING.map(missingRow).join('')].join('\n');
+  const missing = NOT_HERE + MISSING.map(missingRow).join('');
+  return [INTRODUCTION, ...sections, missing, MISSING_TYPES].join('\n');
 }
 
 /** What can be sent: a container's sub-commands, and the container itself if it does something. */

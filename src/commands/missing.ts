@@ -1,4 +1,5 @@
 import type { CommandGroup } from './command.ts';
+import { missingTypeReason } from './missing-types.ts';
 
 /** Commands of Redis 7.0 that are missing here, for a common reason. */
 export interface Missing {
@@ -41,5 +42,5 @@ const REASONS: ReadonlyMap<string, string> = new Map([
 /** For somebody who types what a guide to Redis says: what to do instead. Null: nothing is known. */
 export function missingReason(name: string): string | null {
   if (/^ft\./i.test(name)) return NO_SUCH_SEARCH;
-  return REASONS.get(name.toLowerCase())?.replaceAll('`', '') ?? null;
+  return REASONS.get(name.toLowerCase())?.replaceAll('`', '') ?? missingTypeReason(name);
 }

@@ -1,3 +1,4 @@
+import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { Message } from '../../keyspace/outbox.ts';
 import type { ScriptHost } from '../../lua/redis-library.ts';
 import type { Args } from '../../resp/args.ts';
@@ -14,6 +15,7 @@ import { arityError, isAbove } from '../command-table.ts';
 import { LockedOut, scopeOf } from '../cross-group/scope.ts';
 import { OOM } from '../errors.ts';
 import { reachesLockedKey, TRY_AGAIN } from '../external/open-slots.ts';
+import { missingTypeReason } from '../missing-types.ts';
 import type { Renames } from '../policy/renames.ts';
 import { NO_REPLICAS, scriptRenames, storedPolicy } from '../policy/stored.ts';
 import { NON_LOCAL_KEY } from '../slots/errors.ts';
@@ -109,11 +111,18 @@ export class CommandHost implements ScriptHost, ScriptSession {
 
   #resolve(args: Args): DataCommand | LocalCommand | ErrorReply {
     const found = this.#table.lookup(args);
-    if (found === undefined || isAbove(found, this.context.keyspace.level)) return UNKNOWN;
+    if (found === undefined) return this.#unknown(args);
+    if (isAbove(found, this.context.keyspace.level)) return UNKNOWN;
     if (found.kind !== 'container') return found;
     const command = this.#table.resolve(args);
     if (!isError(command)) return command;
     return args.count === 1 ? WRONG_ARITY : UNKNOWN;
+  }
+
+  #unknown(args: Args): ErrorReply {
+    const reason =
+      this.context.keyspace.level < FIFTH_LEVEL ? null : missingTypeReason(args.string(0));
+    return reason === null ? UNKNOWN : new ErrorReply(`${UNKNOWN.text}. ${reason}`);
   }
 
   #canonical(args: Args): Args | null {
