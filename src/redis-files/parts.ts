@@ -5,11 +5,11 @@ import { MAX_UINT64 } from '../keyspace/stream/id.ts';
 import { MAX_HELD_BYTES, type Window } from './window.ts';
 
 /** A collection is cut between its elements once they take this many bytes when unpacked. */
-const PART_BYTES: number = 256 * 1024;
+export const PART_BYTES: number = 256 * 1024;
 /** A longer string is cut. */
 export const STRING_PART_BYTES: number = 4 * 1024 * 1024;
 /** Counted for each element besides its text. */
-const ELEMENT_BYTES = 16;
+export const ELEMENT_BYTES = 16;
 
 /** A stretch of a large value, as a record of its own. */
 export interface Part {

@@ -5,6 +5,13 @@ import { Allowance, demand, Malformed } from '../keyspace/rdb/malformed.ts';
 import { decodeModule } from '../keyspace/rdb/module.ts';
 import * as rdb from '../keyspace/rdb/rdb-type.ts';
 import { Reader } from '../keyspace/rdb/reader.ts';
+import {
+  decodedVersion,
+  hasTemplates,
+  isOfValkey,
+  MISSING_VALUES,
+  missingRdbType,
+} from '../keyspace/rdb/versions.ts';
 import { streamForm } from '../keyspace/stream/rdb.ts';
 import { MAX_STRING_BYTES } from '../keyspace/string/value.ts';
 import { typeOfModule } from '../keyspace/types/registry.ts';
@@ -15,11 +22,12 @@ import {
   PAIRS,
   readLength,
   readModuleName,
-  skipArray,
   skipModuleItems,
   skipStreamEnd,
   skipString,
 } from './framing.ts';
+import { HashTemplates, isTemplateHash } from './hash-templates.ts';
+import { skipMissingValue } from './missing-values.ts';
 import {
   collectionParts,
   type Parts,
@@ -44,10 +52,24 @@ const FIRST_WITH_CHECKSUM = 5;
 const MAX_AUX_BYTES = 64;
 const MIN_KEY_BYTES = 8;
 const LENGTH_32 = 0x80;
+/** Types count up from 0, and the records that are not keys count down from 255. */
+const FIRST_OPCODE = 192;
+const METADATA_CLASS_BYTES = 4;
 
 /** Whether a file that begins with this text is an RDB file, or an AOF with such a preamble. */
 export function isRdbHeader(start: string): boolean {
   return /^(REDIS|VALKEY)/.test(start);
+}
+
+/** Returns the version. That of Redis stays below Valkey's, so the number tells whose types it has. */
+function readHeader(window: Window, file: string): number {
+  const text = window.has(HEADER_BYTES) ? window.buffer.latin1Slice(0, HEADER_BYTES) : '';
+  const [, redis, valkey] = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/.exec(text) ?? [];
+  const version = Number(redis ?? valkey ?? 0);
+  if (version === 0 || (valkey !== undefined && !isOfValkey(version)))
+    throw new FileProblem(`${file}, offset 0: not an RDB file`);
+  window.at = HEADER_BYTES;
+  return valkey === undefined ? Math.min(version, rdb.RDB_VERSION_VALKEY_9 - 1) : version;
 }
 
 /**
@@ -55,6 +77,7 @@ export function isRdbHeader(start: string): boolean {
  * part of a large one, or a function library. It finds where they end; decoding them checks the rest.
  */
 export class RdbReader {
+  /** The RDB version of the records that this gives, which can be earlier than the file's. */
   readonly version: number;
   readonly window: Window;
   /** The record: its type, then a key and its value, or the code of a library. */
@@ -82,6 +105,8 @@ export class RdbReader {
   readonly #file: string;
   readonly #size: number;
   readonly #leniency: Leniency;
+  readonly #fileVersion: number;
+  readonly #templates: HashTemplates;
   /** Where the record began in the file. */
   #offset = 0;
   /** Length of its type and key, which are at the window's mark; 0: not read, or not there any more. */
@@ -98,7 +123,9 @@ export class RdbReader {
     this.catalog = new FileCatalog(leniency);
     this.window = new Window(source);
     this.bytes = this.window.buffer;
-    this.version = this.#header();
+    this.#templates = new HashTemplates(this.window);
+    this.#fileVersion = readHeader(this.window, source.name);
+    this.version = decodedVersion(this.#fileVersion);
   }
 
   get type(): number {
@@ -134,31 +161,11 @@ export class RdbReader {
       for (;;) {
         const type = this.#begin();
         if (type === rdb.RDB_END) return this.#finish();
-        if (type < rdb.RDB_SLOT_INFO ? this.#value(type) : this.#other(type)) return true;
+        if (type < FIRST_OPCODE ? this.#value(type) : this.#other(type)) return true;
       }
     } catch (error) {
       throw located(error, this.place);
     }
-  }
-
-  #header(): number {
-    const { window } = this;
-    const text = window.has(HEADER_BYTES) ? window.buffer.latin1Slice(0, HEADER_BYTES) : '';
-    const [, redis, valkey] = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/.exec(text) ?? [];
-    if (redis === undefined && valkey === undefined) {
-      throw new FileProblem(`${this.#file}, offset 0: not an RDB file`);
-    }
-    window.at = HEADER_BYTES;
-    const version = Number(redis ?? valkey);
-    const isKnown =
-      redis === undefined
-        ? version === rdb.RDB_VERSION_VALKEY_9
-        : version >= 1 && version <= rdb.RDB_VERSION_8_8;
-    if (isKnown) return version;
-    throw new FileProblem(
-      `${this.#file}, offset 0: RDB version ${version} is not supported: balsa reads up to ` +
-        `${rdb.RDB_VERSION_8_8} (Redis 8.8), and ${rdb.RDB_VERSION_VALKEY_9} (Valkey 9)`,
-    );
   }
 
   #begin(): number {
@@ -217,9 +224,38 @@ export class RdbReader {
         this.#moduleData();
         break;
       default:
-        demand(false, 'a function library of a release candidate of Redis 7.0');
+        demand(
+          type !== rdb.RDB_FUNCTION_EARLY,
+          'a function library of a release candidate of Redis 7.0',
+        );
+        this.#otherOfRedis(type);
     }
     return false;
+  }
+
+  /** The records that Redis has added since Valkey left it. Valkey uses their numbers for others. */
+  #otherOfRedis(type: number): void {
+    const { window } = this;
+    const version = isOfValkey(this.#fileVersion) ? 0 : this.#fileVersion;
+    if (type === rdb.RDB_TEMPLATE && hasTemplates(version)) this.#templates.define();
+    else if (type === rdb.RDB_NO_EVICTION && version > rdb.RDB_VERSION_8_10)
+      this.#warn("left out the next key's protection from eviction");
+    else if (type === rdb.RDB_KEY_METADATA && version > rdb.RDB_VERSION_7_4) {
+      for (let left = readLength(window); left > 0; left--) {
+        window.take(METADATA_CLASS_BYTES);
+        skipModuleItems(window);
+      }
+      this.#warn('left out data that a module keeps with the next key');
+    } else throw this.#unknown(type);
+  }
+
+  /** Nobody can tell where such a record ends, so it cannot be skipped. */
+  #unknown(type: number): Malformed {
+    const remedy =
+      this.#fileVersion === this.version
+        ? ''
+        : ` of RDB version ${this.#fileVersion}. Upgrade balsa, or remove that data from the source`;
+    return new Malformed(`the unknown record type ${type}${remedy}`);
   }
 
   #aux(): void {
@@ -248,22 +284,21 @@ export class RdbReader {
   /** Returns false if the key is left out. */
   #value(type: number): boolean {
     const { window, version } = this;
-    const form = type === rdb.RDB_STRING ? undefined : streamForm(type, version);
-    const layout = form === undefined ? layoutOf(type, version) : PAIRS;
-    const isArray = type === rdb.RDB_ARRAY && version === rdb.RDB_VERSION_8_8;
-    const isModule = type === rdb.RDB_MODULE || type === rdb.RDB_MODULE_EARLY;
-    if (type !== rdb.RDB_STRING && layout === undefined && !isArray && !isModule) {
-      throw new Malformed(`the unknown record type ${type}`);
-    }
     const keyWeight = skipString(window);
     this.#headBytes = window.at - window.mark;
     if (type === rdb.RDB_STRING) return this.#string(keyWeight);
+    const form = streamForm(type, version);
+    const layout = form === undefined ? layoutOf(type, version) : PAIRS;
     if (layout !== undefined) return this.#collection(layout, form, keyWeight);
+    if (isTemplateHash(type) && hasTemplates(this.#fileVersion))
+      return this.#cut(this.#templates.hash(this.#takeHead(0)));
     this.#key = this.#keyAtMark();
     demand(type !== rdb.RDB_MODULE_EARLY, 'a module value of a release candidate of Redis 4.0');
-    if (isModule) return this.#moduleValue(keyWeight);
-    unsupported(this.#leniency, this.place, 'an array');
-    skipArray(window);
+    if (type === rdb.RDB_MODULE) return this.#moduleValue(keyWeight);
+    const missing = missingRdbType(type, this.#fileVersion);
+    if (missing === undefined) throw this.#unknown(type);
+    unsupported(this.#leniency, this.place, MISSING_VALUES[missing]);
+    skipMissingValue(window, type);
     return this.#leaveOut();
   }
 

@@ -13,8 +13,8 @@ const MAX_STATUS_BYTES: number = 1024 * 1024;
 const MARK_BYTES = 40;
 const FULLRESYNC =
   /^\+FULLRESYNC (\w{40}) (\d{1,15})(?: ([\w-]+))?(?: history=(behind|ahead|forked))?$/;
-/** Valkey sends the deadlines of hash fields only to a replica of this version. Redis refuses the option. */
-const VALKEY_VERSION = '9.0.0';
+/** Valkey sends a replica only what its version can read, and fails otherwise. Redis refuses the option. */
+const VALKEY_VERSION = '9.2.0';
 
 /** A balsa sends a copy of its whole cluster something every second, so after this long it is gone. */
 export const CLUSTER_SILENCE_MS = 10_000;

@@ -8,6 +8,8 @@ import { type Validator, validators } from '../base/peer-json/validators.js';
 import type { Coverage } from '../commands/feed/local-replicas.ts';
 import { lastLoadDone } from '../commands/load/state.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { versionOf } from '../keyspace/rdb/dump.ts';
+import { RDB_ARRAY, RDB_VERSION_8_8 } from '../keyspace/rdb/rdb-type.ts';
 import { InputFile } from '../redis-files/input.ts';
 import type { Reply } from '../resp/reply.ts';
 import type { Done } from '../server/groups/host.ts';
@@ -143,4 +145,8 @@ function disasterBetween(had: Coverage, offered: Coverage): string | null {
     return 'it has come back as another cluster, as after a restore or a restart without its files';
   const group = restoredGroup(had.clusters, offered.clusters);
   return group === undefined ? null : `it has restored or recovered its group ${group}`;
+}
+
+export function holdsArray(payload: Buffer): boolean {
+  return payload[0] === RDB_ARRAY && versionOf(payload) === RDB_VERSION_8_8;
 }

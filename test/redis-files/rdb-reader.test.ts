@@ -3,26 +3,9 @@ import { moduleId } from '../../src/keyspace/rdb/module.ts';
 import { Writer } from '../../src/keyspace/rdb/writer.ts';
 import { RdbReader } from '../../src/redis-files/rdb-reader.ts';
 import { Dataset, everyType, imported, NOW } from './fixture.ts';
+import { file, int64 } from './handmade.ts';
 
 const STRICT = { skipsUnsupported: false, warn: () => {} };
-
-/** A file without a checksum. Numbers are bytes, and texts are strings of the format. */
-function file(header: string, ...items: readonly (number | string | Buffer)[]): Buffer {
-  const writer = new Writer();
-  writer.raw(header);
-  for (const item of [...items, 255, Buffer.alloc(8)]) {
-    if (typeof item === 'number') writer.byte(item);
-    else if (typeof item === 'string') writer.text(item);
-    else writer.rawBytes(item);
-  }
-  return writer.written();
-}
-
-function int64(value: number): Buffer {
-  const bytes = Buffer.alloc(8);
-  bytes.writeBigInt64LE(BigInt(value));
-  return bytes;
-}
 
 function records(bytes: Buffer, chunk: number): string[] {
   let at = 0;
@@ -72,9 +55,11 @@ t.test('a changed byte is found by the checksum, unless that is zero', async (t)
 });
 
 t.test('unknown versions and types are named', async (t) => {
-  t.throws(() => imported(file('REDIS0015')), { message: /RDB version 15 is not supported/ });
-  t.throws(() => imported(file('VALKEY081')), { message: /RDB version 81 is not supported/ });
-  t.throws(() => imported(file('REDIS0010', 99, 'k')), { message: /offset 9: .* record type 99/ });
+  for (const header of ['REDIS0000', 'VALKEY012', 'REDIS001x'])
+    t.throws(() => imported(file(header)), { message: /not an RDB file/ });
+  t.throws(() => imported(file('REDIS0010', 99, 'k')), {
+    message: /offset 9, key "k": .* record type 99$/,
+  });
   t.throws(() => imported(file('REDIS0010', 2, 'k', 2, 'a', 'a')), {
     message: /offset 9, key "k": .* an element twice/,
   });

@@ -15,7 +15,13 @@ import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { namesWith, setStanding, standingOf } from '../definitions/stamps.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
 import { results } from '../feed/key-effects.ts';
-import { dump, rejectsModuleValue, restore } from '../keys/dump.ts';
+import {
+  BAD_FOOTER,
+  dump,
+  rejectsModuleValue,
+  rejectsNewerPayload,
+  restore,
+} from '../keys/dump.ts';
 import { entryExclusion, type Operation } from '../load/exclusions.ts';
 import { scanSome } from '../scan-options.ts';
 import { CROSS_SLOT } from '../slots/errors.ts';
@@ -152,6 +158,12 @@ interface ImportRequest {
 export function rejectsImport(args: Args): ErrorReply | null {
   const request = parseImport(args, rejectsModuleValue);
   return isError(request) ? request : null;
+}
+
+/** The same holds below level 5 for a payload that needs that level. */
+export function rejectsNewerImport(args: Args): ErrorReply | null {
+  const request = parseImport(args, rejectsNewerPayload);
+  return request === BAD_FOOTER ? BAD_FOOTER : null;
 }
 
 function parseImport(args: Args, rejects?: typeof rejectsModuleValue): ImportRequest | ErrorReply {

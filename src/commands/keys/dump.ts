@@ -1,9 +1,16 @@
-import { FOURTH_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
+import { FIFTH_LEVEL, FOURTH_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import { MAX_IDLE_SECONDS } from '../../keyspace/accesses.ts';
 import { buildValue, typeOfDecoded } from '../../keyspace/rdb/build.ts';
-import { dumpValue, hasGoodFooter, holdsArray, holdsModuleValue } from '../../keyspace/rdb/dump.ts';
+import {
+  dumpValue,
+  hasGoodFooter,
+  holdsModuleValue,
+  isIntact,
+  versionOf,
+} from '../../keyspace/rdb/dump.ts';
 import type { RdbValue } from '../../keyspace/rdb/rdb-value.ts';
+import { decodedVersion, MISSING_VALUES, missingRdbType } from '../../keyspace/rdb/versions.ts';
 import { isString, sizeOf } from '../../keyspace/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
@@ -71,25 +78,42 @@ interface RestoreRequest {
   /** An error is reported only if the key is free. */
   readonly content: RestoreContent | ErrorReply;
   readonly options: RestoreOptions;
+  /** The payload is of a later version than 0.4 read, or has no checksum. */
+  readonly needsLevel5: boolean;
 }
 
 /** `RESTORE key ttl payload [REPLACE] [ABSTTL] [IDLETIME s] [FREQ n]`. */
 function parseRestore(args: Args): RestoreRequest | ErrorReply {
   const options = parseOptions(args);
   if (isError(options)) return options;
-  const content = parseContent(args);
+  const ttl = parseTtl(args);
+  const payload = args.buffer.subarray(args.start(3), args.end(3));
+  const isGood = !isError(ttl) && hasGoodFooter(payload);
+  const needsLevel5 = !isError(ttl) && !isGood && isIntact(payload);
+  let content: RestoreRequest['content'] = isError(ttl) ? ttl : BAD_FOOTER;
+  if (!isError(ttl) && (isGood || needsLevel5)) content = readContent(payload, ttl);
   // With REPLACE the key does not matter, so a bad payload need not be logged.
-  return isError(content) && options.replace ? content : { key: args.string(1), content, options };
+  if (isError(content) && options.replace) return content;
+  return { key: args.string(1), content, options, needsLevel5 };
 }
 
-function parseContent(args: Args): RestoreContent | ErrorReply {
-  const ttl = parseTtl(args);
-  if (isError(ttl)) return ttl;
-  const payload = args.buffer.subarray(args.start(3), args.end(3));
-  if (!hasGoodFooter(payload)) return BAD_FOOTER;
+function readContent(payload: Buffer, ttl: number): RestoreContent | ErrorReply {
   const restored = readRestored(payload);
   if (restored !== undefined) return { restored, ttl };
-  return holdsArray(payload) ? unsupported('an array') : BAD_DATA;
+  const [type = 0, version = 0] = [payload[0], versionOf(payload)];
+  const missing = missingRdbType(type, version);
+  if (missing !== undefined) return unsupported(MISSING_VALUES[missing]);
+  if (version === decodedVersion(version)) return BAD_DATA;
+  return new ErrorReply(
+    `${BAD_DATA.text}: the payload is damaged, or balsa does not know its type ${type} of RDB version ${version}`,
+  );
+}
+
+/** With REPLACE, levels up to 4 keep a payload that they cannot read out of the log. */
+export function rejectsNewerPayload(args: Args): ErrorReply | null {
+  const options = parseOptions(args);
+  if (isError(options) || !options.replace || isError(parseTtl(args))) return null;
+  return hasGoodFooter(args.buffer.subarray(args.start(3), args.end(3))) ? null : BAD_FOOTER;
 }
 
 function unsupported(what: string): ErrorReply {
@@ -165,6 +189,7 @@ function runRestore(context: RunContext, request: RestoreRequest): Reply {
   const { db, now } = context;
   const { key, content, options } = request;
   if (!options.replace && db.lookupWrite(key) !== undefined) return BUSY_KEY;
+  if (request.needsLevel5 && context.keyspace.level < FIFTH_LEVEL) return BAD_FOOTER;
   if (isError(content)) return content;
   const value = unpack(context, content.restored);
   if (isError(value)) return value;

@@ -16,11 +16,21 @@ export function rejectsRestore(args: Args): ErrorReply | null {
   return holdsModuleValue(payload) || readRestored(payload) === undefined ? BAD_DATA : null;
 }
 
-/** The same limit for libraries. Errors in the other arguments come first. */
+/** The same limit for libraries. */
 export function rejectsFunctionRestore(args: Args): ErrorReply | null {
+  return hasGoodPolicy(args) && isTooNew(args.bytes(2)) ? BAD_FOOTER : null;
+}
+
+/** Levels up to 4 read libraries up to Redis 8.8 and Valkey 9.0, and only with a checksum. */
+export function rejectsNewerFunctions(args: Args): ErrorReply | null {
+  return hasGoodPolicy(args) && !hasGoodFooter(args.bytes(2)) ? BAD_FOOTER : null;
+}
+
+/** Errors in the other arguments of FUNCTION RESTORE come before those of its payload. */
+function hasGoodPolicy(args: Args): boolean {
   const hasPolicy =
     args.count === 4 && ['FLUSH', 'APPEND', 'REPLACE'].some((one) => args.is(3, one));
-  return (args.count === 3 || hasPolicy) && isTooNew(args.bytes(2)) ? BAD_FOOTER : null;
+  return args.count === 3 || hasPolicy;
 }
 
 function isTooNew(payload: Buffer): boolean {

@@ -3,20 +3,26 @@ import { lengthOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
 import { isError } from '../../resp/reply.ts';
 import { SYNTAX_ERROR, WRONG_TYPE } from '../errors.ts';
-import { IMPORT_KEYS, rejectsImport } from '../external/entries.ts';
+import { IMPORT_KEYS, rejectsImport, rejectsNewerImport } from '../external/entries.ts';
 import type { FieldsRequest } from '../hash/fields.ts';
 import { parseFieldsLast } from '../hash/hsetex.ts';
-import { rejectsModuleValue } from '../keys/dump.ts';
+import { rejectsModuleValue, rejectsNewerPayload } from '../keys/dump.ts';
 import type { DeleteRequest } from '../stream/xdelex.ts';
 import { NOT_A_STRING } from '../string/delex.ts';
 import type { RangeRequest } from '../string/get.ts';
-import { rejectsFunctionRestore, rejectsRestore } from './data-restore.ts';
+import { rejectsFunctionRestore, rejectsNewerFunctions, rejectsRestore } from './data-restore.ts';
 import type { Override, Overrides } from './override.ts';
 
 /** Hides the type of the request, as `dataCommand` does. */
 function typed<Request>(override: Override<Request>): Override {
   return override as Override;
 }
+
+const RESTORE: Override = {
+  rejects: rejectsRestore,
+  rejectsAtLevel2: rejectsModuleValue,
+  rejectsBeforeLevel5: rejectsNewerPayload,
+};
 
 /** An end before the start of the string selects nothing. */
 const GETRANGE: Override = typed<RangeRequest>({
@@ -73,8 +79,11 @@ export const DATA_OVERRIDES: Overrides = {
   hsetex: HSETEX,
   xdelex: XDELEX,
   xackdel: XDELEX,
-  [IMPORT_KEYS]: { rejectsAtLevel2: rejectsImport },
-  restore: { rejects: rejectsRestore, rejectsAtLevel2: rejectsModuleValue },
-  'restore-asking': { rejects: rejectsRestore, rejectsAtLevel2: rejectsModuleValue },
-  'function|restore': { rejects: rejectsFunctionRestore },
+  [IMPORT_KEYS]: { rejectsAtLevel2: rejectsImport, rejectsBeforeLevel5: rejectsNewerImport },
+  restore: RESTORE,
+  'restore-asking': RESTORE,
+  'function|restore': {
+    rejects: rejectsFunctionRestore,
+    rejectsBeforeLevel5: rejectsNewerFunctions,
+  },
 };

@@ -12,6 +12,8 @@ export interface Override<Request = unknown> {
   rejects?(args: Args): ErrorReply | null;
   /** The same for level 2. */
   rejectsAtLevel2?(args: Args): ErrorReply | null;
+  /** The same for all levels up to 4. It is asked first. */
+  rejectsBeforeLevel5?(args: Args): ErrorReply | null;
   /** Runs in place of `current.run`. */
   run?(context: RunContext, request: Request, current: DataCommand<Request>): Reply;
 }

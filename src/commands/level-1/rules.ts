@@ -1,4 +1,9 @@
-import { type FeatureLevel, FIRST_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
+import {
+  type FeatureLevel,
+  FIFTH_LEVEL,
+  FIRST_LEVEL,
+  SECOND_LEVEL,
+} from '../../base/feature-level.ts';
 import { type Command, type DataCommand, dataCommand } from '../command.ts';
 import type { ScriptEngine } from '../scripting/script-run.ts';
 import { DATA_OVERRIDES } from './data.ts';
@@ -42,7 +47,13 @@ export class Level1Rules {
     return dataCommand({
       ...current,
       effect: current.effect ?? null,
-      parse: (args) => rejects[this.#level()]?.(args) ?? current.parse(args),
+      parse: (args) => {
+        const level = this.#level();
+        if (level >= FIFTH_LEVEL) return current.parse(args);
+        return (
+          override.rejectsBeforeLevel5?.(args) ?? rejects[level]?.(args) ?? current.parse(args)
+        );
+      },
       run: (context, request) =>
         run !== undefined && context.keyspace.level === FIRST_LEVEL
           ? run(context, request, current)

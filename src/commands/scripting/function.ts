@@ -1,5 +1,5 @@
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { hasGoodFooter } from '../../keyspace/rdb/dump.ts';
+import { isIntact } from '../../keyspace/rdb/dump.ts';
 import { functionKey } from '../../lua/functions.ts';
 import type { Args } from '../../resp/args.ts';
 import {
@@ -320,7 +320,7 @@ function parseRestore(args: Args): RestoreRequest | ErrorReply {
     args.count === 3 ? 'append' : policies.find((one) => args.is(3, one.toUpperCase()));
   if (policy === undefined) return WRONG_POLICY;
   const payload = args.bytes(2);
-  return hasGoodFooter(payload) ? { payload, policy } : BAD_FOOTER;
+  return isIntact(payload) ? { payload, policy } : BAD_FOOTER;
 }
 
 /** The libraries of a payload, which must not have names in common. */

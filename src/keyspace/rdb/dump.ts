@@ -4,16 +4,12 @@ import type { Value } from '../value.ts';
 import type { RdbForm } from './codec.ts';
 import { crc64 } from './crc64.ts';
 import { decodeValue } from './decode.ts';
+import { decodeTemplateHash, hasOwnTemplate } from './decode-template.ts';
 import { Allowance, demand, Malformed } from './malformed.ts';
-import {
-  RDB_ARRAY,
-  RDB_MODULE,
-  RDB_MODULE_EARLY,
-  RDB_VERSION_8_8,
-  RDB_VERSION_VALKEY_9,
-} from './rdb-type.ts';
+import { RDB_MODULE, RDB_MODULE_EARLY, RDB_VERSION_8_8, RDB_VERSION_VALKEY_9 } from './rdb-type.ts';
 import type { RdbValue } from './rdb-value.ts';
 import { Reader } from './reader.ts';
+import { decodedVersion, hasTemplates } from './versions.ts';
 import { Measurer, Writer } from './writer.ts';
 
 /** Two bytes of version and eight of checksum, little-endian. */
@@ -52,27 +48,31 @@ export function versionOf(payload: Buffer): number | undefined {
   return footer < 0 ? undefined : payload.readUInt16LE(footer);
 }
 
-/** Whether a payload with a good footer holds an array, a type of Redis that balsa lacks. */
-export function holdsArray(payload: Buffer): boolean {
-  return payload[0] === RDB_ARRAY && versionOf(payload) === RDB_VERSION_8_8;
-}
-
 export function holdsModuleValue([type]: Buffer): boolean {
   return type === RDB_MODULE || type === RDB_MODULE_EARLY;
 }
 
-/** Whether the version is known and the checksum correct. */
+/** Whether the checksum is correct, or is zero: then the sender has computed none. */
+export function isIntact(payload: Buffer): boolean {
+  if (versionOf(payload) === undefined) return false;
+  return payload.readBigUInt64LE(payload.length - CHECKSUM_BYTES) === 0n || hasChecksum(payload);
+}
+
+/** What feature levels up to 4 ask of a payload: a version that they know, and a correct checksum. */
 export function hasGoodFooter(payload: Buffer): boolean {
   const version = versionOf(payload);
   if (version === undefined) return false;
-  if (version > RDB_VERSION_8_8 && version !== RDB_VERSION_VALKEY_9) return false;
+  return (version <= RDB_VERSION_8_8 || version === RDB_VERSION_VALKEY_9) && hasChecksum(payload);
+}
+
+function hasChecksum(payload: Buffer): boolean {
   const end = payload.length - CHECKSUM_BYTES;
   const { low, high } = crc64(payload, 0, end);
   return payload.readInt32LE(end) === low && payload.readInt32LE(end + 4) === high;
 }
 
 /**
- * The content of a payload with a good footer; undefined if it is malformed. Errors that
+ * The content of an intact payload; undefined if it is malformed. Errors that
  * `allowance` throws pass through.
  */
 export function readDump(
@@ -81,7 +81,11 @@ export function readDump(
 ): RdbValue | undefined {
   const reader = new Reader(payload, 0, payload.length - FOOTER_BYTES, allowance);
   try {
-    const value = decodeValue(reader.byte(), reader, versionOf(payload));
+    const [type, version = 0] = [reader.byte(), versionOf(payload)];
+    const value =
+      hasTemplates(version) && hasOwnTemplate(type)
+        ? decodeTemplateHash(type, reader)
+        : decodeValue(type, reader, decodedVersion(version));
     demand(reader.remaining === 0, 'more than a value');
     return value;
   } catch (error) {

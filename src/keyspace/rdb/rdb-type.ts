@@ -28,10 +28,23 @@ export const RDB_HASH_DEADLINES_LISTPACK = 25;
 export const RDB_STREAM_4 = 26;
 export const RDB_STREAM_5 = 27;
 export const RDB_ARRAY = 28;
+/** Hashes that share their field names: see `decode-template.ts`. */
+export const RDB_TEMPLATE_LISTPACK = 29;
+export const RDB_TEMPLATE_LISTPACK_BY_ID = 30;
+export const RDB_TEMPLATE_STRINGS = 31;
+export const RDB_TEMPLATE_STRINGS_BY_ID = 32;
+export const RDB_BITMAP = 33;
+export const RDB_SET_DEADLINES_LISTPACK = 34;
+export const RDB_SET_DEADLINES = 35;
+export const RDB_GCRA = 36;
 /** From 22 on, Valkey numbers its types independently of Redis. */
 export const RDB_VALKEY_HASH_DEADLINES = 22;
+export const RDB_VALKEY_PATH_HASH = 23;
 
 /** In a file, the first byte of what is not a key. */
+export const RDB_NO_EVICTION = 241;
+export const RDB_TEMPLATE = 242;
+export const RDB_KEY_METADATA = 243;
 export const RDB_SLOT_INFO = 244;
 export const RDB_FUNCTION = 245;
 export const RDB_FUNCTION_EARLY = 246;
@@ -51,7 +64,13 @@ export const RDB_VERSION_7_0 = 10;
 export const RDB_VERSION_7_2 = 11;
 /** Adds field deadlines: the version of Redis 7.4. */
 export const RDB_VERSION_7_4 = 12;
-/** The version of Redis 8.8, and the latest one of Redis read here. */
+/** Adds arrays and released stream entries: the version of Redis 8.8. */
 export const RDB_VERSION_8_8 = 14;
+/** Adds hashes that share their field names: the version of Redis 8.10. */
+export const RDB_VERSION_8_10 = 15;
+/** Adds compressed bitmaps, and sets whose members expire: the version of Redis 8.12. */
+export const RDB_VERSION_8_12 = 17;
 /** The version of Valkey 9. Earlier releases write that of Redis 7.2. */
 export const RDB_VERSION_VALKEY_9 = 80;
+/** Adds path hashes: the version of Valkey 9.2. */
+export const RDB_VERSION_VALKEY_9_2 = 81;
