@@ -9,6 +9,7 @@ const NOT_FOR_NODES = /\.(md|c?tsx?)$|tsconfig|^dist\/console\/.*\.map$|\/(admin
 
 /** The optional @node-rs/crc32 is left out, because Turbopack fails on it when it bundles balsa. */
 const REQUIRED = [
+  ...['danish', 'finnish', 'french', 'russian'].map((language) => `@orama/stemmers/${language}`),
   'ajv/dist/runtime/ucs2length',
   'hash-wasm/dist/xxhash3.umd.min.js',
   'ldapts',

@@ -12,6 +12,9 @@ export const FIRST_LEVEL: FeatureLevel = 1;
 /** balsa 0.2. */
 export const SECOND_LEVEL: FeatureLevel = 2;
 
+/** balsa 0.3. */
+export const THIRD_LEVEL: FeatureLevel = 3;
+
 /** balsa 0.4. */
 export const FOURTH_LEVEL: FeatureLevel = 4;
 

@@ -1,7 +1,12 @@
-import { type FeatureLevel, FOURTH_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
+import {
+  type FeatureLevel,
+  FIFTH_LEVEL,
+  FOURTH_LEVEL,
+  NEWEST_LEVEL,
+} from '../base/feature-level.ts';
 import { charsOf } from '../budget/budget.ts';
 import { JsonError } from '../keyspace/json/error.ts';
-import { type JsonPath, parsePath } from '../keyspace/json/path.ts';
+import { type JsonPath, parsePath, parseRootedPath } from '../keyspace/json/path.ts';
 import { type PathRules, pathRulesAt } from '../keyspace/json/path-rules.ts';
 import { excerpt, refuse, unsupported } from './errors.ts';
 import { DEFAULT_STOP_WORDS, folded } from './terms.ts';
@@ -74,6 +79,8 @@ export interface VectorField extends VectorShape {
 }
 
 export interface Schema {
+  /** The feature level that it was read at, whose rules its paths and terms follow. */
+  readonly level: FeatureLevel;
   readonly on: 'HASH' | 'JSON';
   /** At least one, which may be empty. */
   readonly prefixes: readonly string[];
@@ -134,6 +141,7 @@ export function readSchema(
     identifier === undefined ? null : sourceOf(identifier, on, level);
   return {
     ...given,
+    level,
     prefixes: prefixes.length === 0 ? [''] : prefixes,
     options,
     stopWords: new Set(stopWords ?? DEFAULT_STOP_WORDS.split(' ')),
@@ -150,7 +158,8 @@ export function readSchema(
 function readSetting(to: Settings, option: string, words: Words, level: FeatureLevel): boolean {
   if (option === 'ON') to.on = words.choice(option, ['HASH', 'JSON']);
   else if (option === 'PREFIX') to.prefixes = words.list(option, MAX_PREFIXES);
-  else if (option === 'STOPWORDS') to.stopWords = words.list(option).map(folded);
+  else if (option === 'STOPWORDS')
+    to.stopWords = words.list(option).map((word) => folded(word, level));
   else if (option === 'LANGUAGE') to.language = readLanguage(words, 'Invalid language');
   else if (option === 'LANGUAGE_FIELD') to.languageField = words.next(option);
   else if (option === 'SCORE') to.score = readWeight(words, option, level, 1);
@@ -171,7 +180,7 @@ export function readLanguage(words: Words, unknown: string): Language {
 function sourceOf(identifier: string, on: Schema['on'], level: FeatureLevel): Source {
   return {
     identifier,
-    path: on === 'JSON' ? readPath(identifier) : null,
+    path: on === 'JSON' ? readPath(identifier, level) : null,
     rules: pathRulesAt(level),
   };
 }
@@ -258,9 +267,13 @@ function readVector(outer: Words): Field['vector'] {
   return { algorithm, element, dimensions, metric, tuning };
 }
 
-export function readPath(text: string): JsonPath {
+/**
+ * In the JSON commands, `$city` is a legacy path to a member of that name. Search has no such reading of a
+ * `$`, so from feature level 5 on it is `$.city`.
+ */
+export function readPath(text: string, level: FeatureLevel = NEWEST_LEVEL): JsonPath {
   try {
-    return parsePath(text);
+    return level >= FIFTH_LEVEL ? parseRootedPath(text) : parsePath(text);
   } catch (error) {
     if (!(error instanceof JsonError)) throw error;
     return refuse(`Invalid JSONPath '${excerpt(text)}': ${error.message}`);
@@ -268,8 +281,8 @@ export function readPath(text: string): JsonPath {
 }
 
 /** A tag as it is stored and compared. */
-export function tagOf({ flags }: Field, text: string): string {
-  return flags.has('CASESENSITIVE') ? text : folded(text);
+export function tagOf({ flags }: Field, text: string, level: FeatureLevel = NEWEST_LEVEL): string {
+  return flags.has('CASESENSITIVE') ? text : folded(text, level);
 }
 
 /** As in Redis, a reply with all fields of a hash leaves out those that hold its score and language. */

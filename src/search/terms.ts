@@ -1,17 +1,12 @@
 /** How texts become the terms of TAG and TEXT fields. All are latin1 strings of UTF-8 bytes. */
 
+import { type FeatureLevel, NEWEST_LEVEL } from '../base/feature-level.ts';
+import { folded } from './text/letter-case.ts';
+
+export { folded };
+
 export const DEFAULT_STOP_WORDS =
   'a an and are as at be but by for if in into is it no not of on or such that the their then there these they this to was will with';
-
-/** Latin, Greek, Cyrillic and Armenian. Newer alphabets would depend on the Unicode version of each node. */
-const CASED = /[A-Z]+|[\xc3-\xd5][\x80-\xbf]|\xe1[\xb8-\xbf][\x80-\xbf]/g;
-
-export function folded(text: string): string {
-  if (!/[\x80-\xff]/.test(text)) return text.toLowerCase();
-  return text.replace(CASED, (letters) =>
-    Buffer.from(Buffer.from(letters, 'latin1').toString().toLowerCase()).latin1Slice(),
-  );
-}
 
 export function isSpace(code: number): boolean {
   return code === 32 || (code >= 9 && code <= 13);
@@ -48,8 +43,8 @@ export function forEachWord(text: string, visit: (word: string) => void): void {
   }
 }
 
-export function wordsIn(text: string): string[] {
+export function wordsIn(text: string, level: FeatureLevel = NEWEST_LEVEL): string[] {
   const words: string[] = [];
-  forEachWord(text, (word) => words.push(folded(unescaped(word))));
+  forEachWord(text, (word) => words.push(folded(unescaped(word), level)));
   return words;
 }

@@ -1,4 +1,9 @@
-import { type FeatureLevel, FOURTH_LEVEL, NEWEST_LEVEL } from '../../base/feature-level.ts';
+import {
+  type FeatureLevel,
+  FOURTH_LEVEL,
+  NEWEST_LEVEL,
+  THIRD_LEVEL,
+} from '../../base/feature-level.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { refuse, replying } from '../../search/errors.ts';
 import { readStrings } from '../args.ts';
@@ -22,8 +27,6 @@ export function searchCommand<Request>({ read, run, ...facts }: Declaration<Requ
     run: (context, request) => replying(() => run(context, request)),
   });
 }
-
-const THIRD_LEVEL: FeatureLevel = 3;
 
 /** The request of a command of release 0.3, which is read as it was then until feature level 4. */
 export class ByLevel<Request extends IndexRequest> implements IndexRequest {

@@ -75,6 +75,8 @@ const NOT_IN_FILTER_NAME =
   /(?!^)@|~$|\xc2[\xa0\xb1\xb7]|\xc3[\x97\xb7]|\xe2\x80[\x80-\x8b\x90-\x9f\xaf]|\xe2[\x88-\x8b]|\xe3\x80\x80/;
 /** A space beside the `$` would make it the first name of a legacy path. */
 const SPACED_ROOT = /^(?:[ \t\r\n]+\$(?=[ \t\r\n.[]|$)|\$[ \t\r\n])/;
+/** A name or a `*` follows the `$` at once. */
+const UNDOTTED_ROOT = /^\$(?:[^ \t\r\n.[\]()<>=!'"|&*]|\*(?=[.[]|$))/;
 /** A `\b` whose backslash is not escaped. */
 const BACKSPACE = /(?<!\\)(?:\\\\)*\\b/;
 const INTEGER = /[+-]?\d+/y;
@@ -105,13 +107,18 @@ export function parsePath(text: string): JsonPath {
   return path;
 }
 
-function readPath(text: string): JsonPath {
+/** The same, but the dot after the `$` may be left out, as in `$city` and `$*`. */
+export function parseRootedPath(text: string): JsonPath {
+  return UNDOTTED_ROOT.test(text) ? readPath(text, true) : parsePath(text);
+}
+
+function readPath(text: string, isUndotted = false): JsonPath {
   if (text.length > MAX_PATH_BYTES) {
     throw new JsonError(`LIMIT the path has ${text.length} bytes; the limit is ${MAX_PATH_BYTES}`);
   }
-  const isLegacy = !text.startsWith('$.') && !text.startsWith('$[');
+  const isLegacy = !isUndotted && !text.startsWith('$.') && !text.startsWith('$[');
   const parser = new PathParser(text);
-  const steps = parser.path(isLegacy);
+  const steps = parser.path(isLegacy, isUndotted);
   const { hasOpenBackwardSlice, syntaxError, writeError } = parser;
   return { text, isLegacy, steps, hasOpenBackwardSlice, syntaxError, writeError };
 }
@@ -138,11 +145,12 @@ class PathParser {
     this.#text = text;
   }
 
-  path(isLegacy: boolean): Step[] {
+  path(isLegacy: boolean, isUndotted: boolean): Step[] {
     const steps: Step[] = [];
     if (SPACED_ROOT.test(this.#text)) this.#note("'$' without a space beside it", 0);
     if (!isLegacy) this.#at = 1;
-    else if (!this.#sees('.') && !this.#sees('[')) steps.push(this.#dotted());
+    if ((isLegacy || isUndotted) && !this.#sees('.') && !this.#sees('['))
+      steps.push(this.#dotted());
     this.#steps(steps);
     if (this.#at < this.#text.length) throw this.#expected("'.' or '['");
     return steps;

@@ -1,12 +1,13 @@
 /** Reads the values of LOAD from hashes and JSON documents. */
 
+import type { FeatureLevel } from '../../base/feature-level.ts';
 import { charsOf } from '../../budget/budget.ts';
 import { HashValue } from '../../keyspace/hash/value.ts';
 import { elementsOf, unquote } from '../../keyspace/json/values.ts';
 import { parseDouble } from '../../resp/numbers.ts';
 import type { Document } from '../contents/extract.ts';
 import { type Field, isRuleField, type Schema, type Source } from '../schema.ts';
-import { folded } from '../terms.ts';
+import { foldedForSorting } from '../text/letter-case.ts';
 import type { RowMeter } from './row-meter.ts';
 import { type Cell, JsonMatches, type Scalar } from './values.ts';
 
@@ -73,6 +74,7 @@ export function sortableValue(
   field: Field,
   dialect: number,
   meter: RowMeter,
+  level: FeatureLevel,
 ): Cell {
   const { type, flags } = field;
   if (document instanceof HashValue) {
@@ -80,8 +82,8 @@ export function sortableValue(
     if (typeof value !== 'string' || flags.has('UNF') || flags.has('CASESENSITIVE')) return value;
     meter.spendSteps(value.length * FOLD_STEPS);
     meter.spendBytes(/[\x80-\xff]/.test(value) ? value.length * FOLD_STEPS : value.length);
-    // Redis folds case here, where it otherwise lowers it: ß becomes ss.
-    return folded(value).replaceAll('\xc3\x9f', 'ss');
+    // Of the full folding, feature level 4 has only ß, and only here.
+    return foldedForSorting(value, level).replaceAll('\xc3\x9f', 'ss');
   }
   const texts = textsIn(document, field, meter);
   const first = firstOf(texts, meter);

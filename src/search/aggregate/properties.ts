@@ -58,7 +58,8 @@ export class Properties implements Scope {
       this.bind(name, { kind: 'key' });
       return;
     }
-    const path = schema.on === 'JSON' && source[0] === '$' && !field ? readPath(source) : null;
+    const path =
+      schema.on === 'JSON' && source[0] === '$' && !field ? readPath(source, schema.level) : null;
     const isNumeric = field?.type === 'NUMERIC';
     this.bind(name, { kind: 'loaded', source: field ?? { identifier: source, path }, isNumeric });
   }

@@ -92,8 +92,10 @@ export class DocumentRun implements Run {
         return row.key;
       case 'loaded':
         return loadedValue(this.#document(row), input, this.#dialect, this.meter);
-      case 'sortable':
-        return sortableValue(this.#document(row), input.field, this.#dialect, this.meter);
+      case 'sortable': {
+        const { level } = this.#matches.index.schema;
+        return sortableValue(this.#document(row), input.field, this.#dialect, this.meter, level);
+      }
       case 'whole':
         return allFields(this.#document(row), this.#matches.index.schema, this.meter);
       case 'score':

@@ -1,5 +1,6 @@
 /** Takes the values of an index's fields out of a hash or a JSON document. */
 
+import type { FeatureLevel } from '../../base/feature-level.ts';
 import { Budget, charsOf, DEFAULT_ENTRY_BYTES, Overspent } from '../../budget/budget.ts';
 import { MAX_LATITUDE, MAX_LONGITUDE, scoreAt } from '../../geo/geohash.ts';
 import { HashValue } from '../../keyspace/hash/value.ts';
@@ -14,6 +15,7 @@ import type { Value } from '../../keyspace/value.ts';
 import { parseDouble } from '../../resp/numbers.ts';
 import { type Field, type Schema, type Source, tagOf } from '../schema.ts';
 import { folded, forEachWord, trimmed, unescaped } from '../terms.ts';
+import { foldedForSorting } from '../text/letter-case.ts';
 import { type VectorShape, vectorIn } from '../vectors.ts';
 import { UNLIMITED } from './limits.ts';
 
@@ -172,7 +174,7 @@ export function extract(
 
 /** Only distinct terms are kept, so a long text of ordinary words takes little memory. */
 function termsOf(
-  { stopWords }: Schema,
+  { stopWords, level }: Schema,
   field: Field,
   texts: readonly string[],
   memory: Meter,
@@ -186,10 +188,10 @@ function termsOf(
     weight += TERM_WEIGHT + term.length;
   };
   const addWord = (written: string): void => {
-    const word = folded(unescaped(charged(written, memory)));
+    const word = folded(unescaped(charged(written, memory)), level);
     if (!stopWords.has(word)) add(word);
   };
-  const addTag = (tag: string): void => add(tagOf(field, charged(tag, memory)));
+  const addTag = (tag: string): void => add(tagOf(field, charged(tag, memory), level));
   for (const text of texts) {
     if (text === '') add('');
     else if (type === 'TEXT') forEachWord(text, addWord);
@@ -197,7 +199,7 @@ function termsOf(
     else forEachTag(text, separator, addTag);
   }
   if (!flags.has('INDEXEMPTY')) terms.delete('');
-  const { sortText, weight: sortWeight } = sortTextOf(field, texts, memory);
+  const { sortText, weight: sortWeight } = sortTextOf(field, texts, memory, level);
   return { terms: [...terms], sortText, weight: weight + sortWeight };
 }
 
@@ -211,7 +213,7 @@ function fullText(
   const chars = charsOf(texts);
   if (chars > LONG_CHARS) termsOf(schema, field, texts, memory);
   else memory.spendBytes(chars * SHORT_TEXT_CHAR_BYTES);
-  const { sortText, weight } = sortTextOf(field, texts, memory);
+  const { sortText, weight } = sortTextOf(field, texts, memory, schema.level);
   return { texts, sortText, weight };
 }
 
@@ -219,10 +221,11 @@ function sortTextOf(
   { flags }: Field,
   [first]: readonly string[],
   memory: Meter,
+  level: FeatureLevel,
 ): { sortText: string | undefined; weight: number } {
   if (first === undefined || !flags.has('SORTABLE')) return { sortText: first, weight: 0 };
   const isAsWritten = flags.has('UNF') || flags.has('CASESENSITIVE');
-  const sortText = isAsWritten ? first : folded(charged(first, memory));
+  const sortText = isAsWritten ? first : foldedForSorting(charged(first, memory), level);
   return { sortText, weight: TERM_WEIGHT + sortText.length };
 }
 

@@ -1,5 +1,5 @@
 import { fail } from '../../base/assert.ts';
-import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { FIFTH_LEVEL, FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { MIN_ENTRY_BYTES } from '../../budget/budget.ts';
 import { HashValue } from '../../keyspace/hash/value.ts';
 import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
@@ -130,6 +130,8 @@ export class SearchIndex implements Meter {
       dependsOnLevel(this.schema)
     )
       return true;
+    // Feature level 5 has other terms and paths, and orders the writes of an entry.
+    if (this.schema.level < FIFTH_LEVEL && this.#keyspace.level >= FIFTH_LEVEL) return true;
     // An automatic rule writes the keys anew whose slots it changes.
     const placement = this.#keyspace.slots?.state.placement;
     if (!hasSameManualRules(this.#placement, placement)) return true;

@@ -1,5 +1,6 @@
 /** The conditions on one TAG, NUMERIC or GEO field. */
 
+import { THIRD_LEVEL } from '../../base/feature-level.ts';
 import { readCircle, readPosition } from '../../geo/geo-args.ts';
 import { Args } from '../../resp/args.ts';
 import { parseDouble } from '../../resp/numbers.ts';
@@ -34,7 +35,7 @@ export function readTags(scanner: Scanner, field: Field): Filter {
       scanner.parameter() ??
       unescaped(scanner.quoted() ?? (scanner.until('{}|*') || scanner.fail()));
     if (text === '') requireFlag(field, 'INDEXEMPTY');
-    patterns.push({ text: tagOf(field, text), anyStart, anyEnd: scanner.take('*') });
+    patterns.push({ text: tagOf(field, text, THIRD_LEVEL), anyStart, anyEnd: scanner.take('*') });
   } while (scanner.take('|'));
   scanner.expect('}');
   return { kind: 'terms', field, patterns };

@@ -1,6 +1,7 @@
 /** The query language of feature level 3, as release 0.3 has it. Scripts in its logs must find the same. */
 
 import { fail } from '../../base/assert.ts';
+import { THIRD_LEVEL } from '../../base/feature-level.ts';
 import type { Budget } from '../../budget/budget.ts';
 import { excerpt, refuse, unsupported } from '../errors.ts';
 import type { QueryOptions } from '../query/options.ts';
@@ -181,7 +182,7 @@ class Parser {
       return words;
     }
     const quoted = scanner.quoted() ?? '';
-    const [text = '', second] = wordsIn(quoted);
+    const [text = '', second] = wordsIn(quoted, THIRD_LEVEL);
     if (second !== undefined || /(?<!\\)\*/.test(quoted))
       unsupported('full-text search for a phrase');
     return this.#term(scope, { text, anyStart: false, anyEnd: false });
@@ -190,7 +191,7 @@ class Parser {
   #word(scope: Scope): Parsed {
     const scanner = this.#scanner;
     const anyStart = scanner.take('*');
-    const text = folded(scanner.parameter() ?? scanner.word());
+    const text = folded(scanner.parameter() ?? scanner.word(), THIRD_LEVEL);
     const anyEnd = scanner.takeAttached('*');
     // Punctuation without a meaning in queries separates words, as it does in documents.
     scanner.match(/[.,/?#&+^`!<>]+|(?<=\S)['=](?=\w)/y);

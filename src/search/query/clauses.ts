@@ -127,7 +127,7 @@ class Translation {
     if (isVerbatim || options.isVerbatim || pattern.text === '' || stemmed?.length === 0)
       return word;
     budget.spendSteps(STEM_STEPS);
-    const stem = stemOf(pattern.text, options.language ?? schema.language);
+    const stem = stemOf(pattern.text, options.language ?? schema.language, schema.level);
     const others = [STEM_MARK + stem, ...(stem === pattern.text ? [] : [stem])].map(
       (text): Filter => ({
         kind: 'text',

@@ -1,5 +1,6 @@
 /** The conditions on one TAG, NUMERIC or GEO field. */
 
+import { type FeatureLevel, FIFTH_LEVEL, NEWEST_LEVEL } from '../../base/feature-level.ts';
 import { readCircle, readPosition } from '../../geo/geo-args.ts';
 import { Args } from '../../resp/args.ts';
 import { isError } from '../../resp/reply.ts';
@@ -39,7 +40,7 @@ export function readTags(source: QuerySource): TermPattern[] {
   do {
     const from = lexer.take().end;
     const first = lexer.next;
-    const written = lexer.matchAt(from, /\s*(w?["']|\*?\$)/y) ? null : literalTag(source, from);
+    const written = isQuotedOrNamed(source, from) ? null : literalTag(source, from);
     const regular = regularTag(source, written?.end ?? Number.POSITIVE_INFINITY);
     if (regular !== null) patterns.push(regular);
     const other = written?.tag ?? otherReading(source, from, first, regular);
@@ -51,6 +52,13 @@ export function readTags(source: QuerySource): TermPattern[] {
   lexer.expect('}');
   if (source.options.dialect === 1) patterns.push(...tagsBehindBrace(source));
   return patterns;
+}
+
+/** Whether the tag at this offset begins with quotes or a parameter, and so has no literal reading. */
+function isQuotedOrNamed({ lexer, schema }: QuerySource, from: number): boolean {
+  if (schema.level >= FIFTH_LEVEL && lexer.next.stem?.kind === 'quoted')
+    if (lexer.matchAt(from, /\s*\*["']/y) !== undefined) return true;
+  return lexer.matchAt(from, /\s*(w?["']|\*?\$)/y) !== undefined;
 }
 
 /** In dialect 1 of Redis, the list goes on over `| word` after its brace. */
@@ -128,9 +136,13 @@ function otherReading(
   return withoutEscapes(text) === regular.text ? { ...regular, text } : null;
 }
 
-export function tagFilter(field: Field, written: readonly TermPattern[]): Filter {
+export function tagFilter(
+  field: Field,
+  written: readonly TermPattern[],
+  level: FeatureLevel = NEWEST_LEVEL,
+): Filter {
   if (written.some((tag) => tag.text === '' && isExact(tag))) requireEmptyValues([field]);
-  const patterns = written.map((tag) => ({ ...tag, text: tagOf(field, tag.text) }));
+  const patterns = written.map((tag) => ({ ...tag, text: tagOf(field, tag.text, level) }));
   return { kind: 'terms', field, patterns };
 }
 

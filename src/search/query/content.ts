@@ -111,8 +111,9 @@ export class Content {
     const distance = this.#matches.query.distances.findIndex((one) => one.name === name);
     if (distance !== -1) return distance;
     if (name === KEY && !fields.has(name) && !this.#request.isByKey) return KEY;
-    const path = on === 'JSON' && name[0] === '$' && !fields.has(name) ? readPath(name) : null;
     const { level } = this.#context.keyspace;
+    const path =
+      on === 'JSON' && name[0] === '$' && !fields.has(name) ? readPath(name, level) : null;
     if (path !== null) checkSyntax(path, level);
     const rules = pathRulesAt(level);
     return fields.get(name) ?? { identifier: name, path, rules };

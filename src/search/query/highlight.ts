@@ -51,12 +51,12 @@ export class Highlighter {
 
   #marked(text: string, marks: readonly boolean[]): string {
     const { open, close } = this.#highlight;
-    const { stopWords } = this.#matches.index.schema;
+    const { stopWords, level } = this.#matches.index.schema;
     const last = marks.lastIndexOf(true);
     const pieces: string[] = [];
     let copied = 0;
     this.#budget.spendSteps(text.length * STEPS_PER_CHAR);
-    for (let at = 0, place = 0; place <= last && reader.read(text, at); at = reader.end) {
+    for (let at = 0, place = 0; place <= last && reader.read(text, at, level); at = reader.end) {
       if (stopWords.has(reader.word) || marks[place++] !== true) continue;
       this.#budget.answer(4);
       this.#budget.spendBytes(open.length + close.length);

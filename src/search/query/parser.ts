@@ -1,7 +1,6 @@
 import type { Budget } from '../../budget/budget.ts';
 import { refuse } from '../errors.ts';
 import type { Field, Schema } from '../schema.ts';
-import { folded } from '../terms.ts';
 import { applyAttribute, readAttributes } from './attributes.ts';
 import { type Clause, filterOf, joined, leaf } from './clauses.ts';
 import {
@@ -172,7 +171,7 @@ class Parser {
       case 'pattern':
       case 'wildcards': {
         const pattern = patternOf(this.#source, token);
-        return { kind: 'text', pattern: { ...pattern, text: folded(pattern.text) } };
+        return { kind: 'text', pattern: { ...pattern, text: this.#source.folded(pattern.text) } };
       }
       default:
         return lexer.fail(undefined, token);
@@ -197,7 +196,7 @@ class Parser {
   }
 
   #textOf(token: Token): string {
-    return folded(withoutEscapes(this.#source.valueOf(token)));
+    return this.#source.folded(withoutEscapes(this.#source.valueOf(token)));
   }
 
   /** One word. In dialect 1, a row of them is one operand, which a number can only be the second of. */
@@ -230,13 +229,13 @@ class Parser {
     if (words.length > 1) return this.#phrase(words);
     return words[0] === undefined
       ? null
-      : { ...term(folded(withoutEscapes(words[0]))), isVerbatim: true };
+      : { ...term(this.#source.folded(withoutEscapes(words[0]))), isVerbatim: true };
   }
 
   #phrase(words: readonly string[]): Clause {
     const parts = words.map((word): Clause => {
       this.#source.countCondition();
-      return { ...term(folded(withoutEscapes(word))), isVerbatim: true };
+      return { ...term(this.#source.folded(withoutEscapes(word))), isVerbatim: true };
     });
     return parts.length === 0 ? leaf(NOTHING) : { kind: 'and', parts, isPhrase: true };
   }
@@ -246,7 +245,7 @@ class Parser {
     const lexer = this.#lexer;
     let edits = 1;
     while (edits < MAX_EDITS && lexer.skip('%')) edits++;
-    const text = folded(withoutEscapes(this.#source.value()));
+    const text = this.#source.folded(withoutEscapes(this.#source.value()));
     for (let left = edits; left > 0; left--) lexer.expect('%');
     return { kind: 'text', pattern: { ...exactly(text), edits } };
   }
@@ -265,7 +264,9 @@ class Parser {
     if (names.length === 1 && lexer.next.kind === '{') {
       const field = source.field(name, 'TAG');
       const tags = readTags(source);
-      return field === undefined ? this.#withoutField(name) : leaf(tagFilter(field, tags));
+      return field === undefined
+        ? this.#withoutField(name)
+        : leaf(tagFilter(field, tags, source.schema.level));
     }
     if (names.length === 1 && lexer.skip('[')) return this.#brackets(name);
     const scope = names.flatMap((one): Field | [] => source.field(one, 'TEXT') ?? []);

@@ -51,9 +51,15 @@ export class QuerySource {
     return kind === 'word' || kind === 'number' || kind === 'parameter';
   }
 
+  folded(text: string): string {
+    return folded(text, this.schema.level);
+  }
+
   isStopWord({ kind, text }: Token): boolean {
     return (
-      kind === 'word' && !this.options.keepsStopWords && this.schema.stopWords.has(folded(text))
+      kind === 'word' &&
+      !this.options.keepsStopWords &&
+      this.schema.stopWords.has(this.folded(text))
     );
   }
 

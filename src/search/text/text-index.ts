@@ -1,4 +1,5 @@
 import { fail } from '../../base/assert.ts';
+import type { FeatureLevel } from '../../base/feature-level.ts';
 import type { Field, Schema } from '../schema.ts';
 import { ByteLists, putVarint, readVarints, varintBytes } from '../tables/byte-lists.ts';
 import { Column, type Meter, NONE } from '../tables/column.ts';
@@ -75,6 +76,7 @@ export class TextIndex {
   totalLength = 0;
   totalNumbers = 0;
   terms = 0;
+  readonly #level: FeatureLevel;
   readonly #records: ByteLists;
   readonly #counts: Column;
   readonly #weights: Column;
@@ -83,7 +85,7 @@ export class TextIndex {
   #allChangedAt = 0;
 
   /** `seed` keeps clients from choosing words with the same hash. */
-  constructor(meter: Meter, { fields, language, stopWords }: Schema, seed: number) {
+  constructor(meter: Meter, { fields, language, stopWords, level }: Schema, seed: number) {
     const all = [...fields.values()];
     this.fields = all.filter(isFullText).map((field, number) => ({
       field,
@@ -93,7 +95,8 @@ export class TextIndex {
       stemWeight: field.flags.has('NOSTEM') ? 0 : countOf(Math.fround(field.weight) * STEM_WEIGHT),
     }));
     const hasStems = this.fields.some(({ stemWeight }) => stemWeight > 0);
-    this.vocabulary = new Vocabulary(meter, seed, hasStems ? language : null, stopWords);
+    this.vocabulary = new Vocabulary(meter, seed, hasStems ? language : null, stopWords, level);
+    this.#level = level;
     this.postings = new PostingLists(meter);
     this.lengths = new Column(meter, Float64Array);
     this.highestFrequencies = new Column(meter);
@@ -167,7 +170,7 @@ export class TextIndex {
   /** Returns where they end. */
   #putWords(text: string, numbers: Int32Array, start: number): number {
     let count = start;
-    for (let at = 0; reader.read(text, at); at = reader.end) {
+    for (let at = 0; reader.read(text, at, this.#level); at = reader.end) {
       const word = this.vocabulary.internWord(reader);
       if (word !== NONE) numbers[count++] = word;
     }

@@ -1,3 +1,4 @@
+import { type FeatureLevel, NEWEST_LEVEL } from '../../base/feature-level.ts';
 import { Column, type Meter, NONE } from '../tables/column.ts';
 import { Dictionary } from '../tables/dictionary.ts';
 import { Records } from '../tables/records.ts';
@@ -35,16 +36,24 @@ export class Vocabulary {
   readonly #seed: number;
   /** Null: no field is stemmed. */
   readonly #language: Language | null;
+  readonly #level: FeatureLevel;
   /** The buckets below `#split` have been divided, and go by one more bit of the hash than the mask has. */
   #mask = 0;
   #split = 0;
 
-  constructor(meter: Meter, seed: number, language: Language | null, stopWords: Iterable<string>) {
+  constructor(
+    meter: Meter,
+    seed: number,
+    language: Language | null,
+    stopWords: Iterable<string>,
+    level: FeatureLevel = NEWEST_LEVEL,
+  ) {
     this.dictionary = new Dictionary(meter);
     this.#records = new Records(meter, WIDTH);
     this.#buckets = new Column(meter);
     this.#seed = seed;
     this.#language = language;
+    this.#level = level;
     for (const word of stopWords) {
       if (word === '' || word.startsWith(STEM_MARK)) continue;
       const id = this.#add(word);
@@ -111,7 +120,7 @@ export class Vocabulary {
 
   #internStem(word: string, language: Language): number {
     if (word.length < MIN_STEMMED_BYTES || word.startsWith(STEM_MARK)) return NONE;
-    const stem = stemOf(word, language);
+    const stem = stemOf(word, language, this.#level);
     return stem === word ? NONE : this.find(STEM_MARK + stem) || this.#add(STEM_MARK + stem);
   }
 

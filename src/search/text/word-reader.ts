@@ -1,3 +1,4 @@
+import { type FeatureLevel, NEWEST_LEVEL } from '../../base/feature-level.ts';
 import { textAt } from '../../base/text-at.ts';
 import { folded, unescaped, wordEnd } from '../terms.ts';
 
@@ -25,6 +26,11 @@ function lowerPair(first: number, second: number): number {
   return lowerPairs[point] as number;
 }
 
+/** Of the first byte of a character of three or four. */
+function mayBeginCapital(byte: number): boolean {
+  return byte === 0xe1 || byte === 0xe2 || byte === 0xea || byte === 0xef || byte === 0xf0;
+}
+
 /** Finds the same words as `wordsIn`, but makes no string for most of them. */
 export class WordReader {
   readonly #bytes: Buffer = Buffer.alloc(BUFFER_BYTES);
@@ -50,7 +56,7 @@ export class WordReader {
   }
 
   /** Reads the first word of `text` from `from` on. Returns false if there is none. */
-  read(text: string, from: number): boolean {
+  read(text: string, from: number, level: FeatureLevel = NEWEST_LEVEL): boolean {
     const bytes = this.#bytes;
     const { head } = this;
     let at = from;
@@ -64,11 +70,15 @@ export class WordReader {
     for (; at < text.length; at++) {
       let byte = LOWER[text.charCodeAt(at)] as number;
       if (byte === 0) break;
-      if (byte === BACKSLASH || byte === 0xe1 || length > BUFFER_BYTES - 2)
-        return this.#readSlowly(text);
+      if (
+        byte === BACKSLASH ||
+        (byte >= 0xe1 && mayBeginCapital(byte)) ||
+        length > BUFFER_BYTES - 2
+      )
+        return this.#readSlowly(text, level);
       if (byte >= 0xc3 && byte <= 0xd5 && (text.charCodeAt(at + 1) & 0xc0) === 0x80) {
         const pair = lowerPair(byte, text.charCodeAt(++at));
-        if (pair === 1) return this.#readSlowly(text);
+        if (pair === 1) return this.#readSlowly(text, level);
         bytes[length++] = pair >> 8;
         byte = pair & 0xff;
       }
@@ -80,11 +90,11 @@ export class WordReader {
     return true;
   }
 
-  #readSlowly(text: string): boolean {
+  #readSlowly(text: string, level: FeatureLevel): boolean {
     this.end = wordEnd(text, this.start);
     // Only a backslash at the end of the text begins no word.
     if (this.end === this.start) return false;
-    this.load(folded(unescaped(text.slice(this.start, this.end))));
+    this.load(folded(unescaped(text.slice(this.start, this.end)), level));
     return true;
   }
 }

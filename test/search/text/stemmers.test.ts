@@ -38,3 +38,22 @@ t.test('every language has the stems of Redis', async (t) => {
 t.test('what is no word is its own stem', async (t) => {
   for (const word of ['runn\xffings', 'ings'.repeat(100)]) t.equal(stemOf(word, 'english'), word);
 });
+
+/** A word, its stem in release 0.4, and that in Snowball 2.1.0. */
+const REVISED = [
+  ['danish', '0x0e00', '0x0e0', '0x0e00'],
+  ['finnish', '1899', '189', '1899'],
+  ['finnish', 'garcía', 'garcí', 'garcía'],
+  ['french', 'archaïque', 'archaïqu', 'archa'],
+  ['french', 'canoë', 'canoë', 'cano'],
+  ['russian', 'таёжный', 'таёжн', 'таежн'],
+  ['turkish', 'tırma😀dı', 'tırma😀dı', 'tırma😀'],
+] as const;
+
+t.test('feature level 4 keeps its older stems', async (t) => {
+  for (const [language, word, ...stems] of REVISED)
+    t.same(
+      [4, 5].map((level) => stemOf(utf8(word), language, level)),
+      stems.map(utf8),
+    );
+});

@@ -8,7 +8,7 @@ import { SEED } from '../../support/seed.ts';
 import { pick } from '../model.ts';
 
 const PIECES = [
-  ...[...'aZ_9 \n.-\\ÄяЯİẞ€Ⱥ'].map(utf8),
+  ...[...'aZ_9 \n.-\\ÄяЯİẞ€ȺＵⰀꙀ𐐀ᲐK한'].map(utf8),
   '\xc3',
   '\x80',
   '\xe1',
