@@ -171,3 +171,17 @@ export function skipModuleItems(window: Window, keeps = false): number {
   }
   return bytes;
 }
+
+/** An array of Redis 8.8: a count, perhaps a cursor, then index, kind and value of each element. */
+export function skipArray(window: Window): void {
+  const count = readLength(window);
+  if (readLength(window) !== 0) readLength(window);
+  for (let left = count; left > 0; left--) {
+    readLength(window);
+    const kind = readLength(window);
+    demand(kind <= 3, 'an array element of an unknown kind');
+    if (kind === 1 || kind === 2) window.take(8);
+    else skipString(window);
+    window.mark = window.at;
+  }
+}

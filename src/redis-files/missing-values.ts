@@ -1,7 +1,6 @@
 // Finds where the values of types that balsa lacks end, so that a file can be read without them.
-import { demand } from '../keyspace/rdb/malformed.ts';
 import * as rdb from '../keyspace/rdb/rdb-type.ts';
-import { readLength, skipString } from './framing.ts';
+import { readLength, skipArray, skipString } from './framing.ts';
 import type { Window } from './window.ts';
 
 const TIME_BYTES = 8;
@@ -48,17 +47,4 @@ function skipNumberAndString(window: Window): void {
 function skipPath(window: Window): void {
   skipString(window);
   repeat(window, 2 * readLength(window), skipString);
-}
-
-/** An array has a count, perhaps a cursor, then the index, kind and value of each element. */
-export function skipArray(window: Window): void {
-  const count = readLength(window);
-  if (readLength(window) !== 0) readLength(window);
-  repeat(window, count, () => {
-    readLength(window);
-    const kind = readLength(window);
-    demand(kind <= 3, 'an array element of an unknown kind');
-    if (kind === 1 || kind === 2) window.take(8);
-    else skipString(window);
-  });
 }

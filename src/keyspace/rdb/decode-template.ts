@@ -10,7 +10,7 @@ import type { Reader } from './reader.ts';
 import { listpackTexts, plainTexts } from './texts.ts';
 
 /** The two forms of a template that precedes its values. */
-export const FIELDS_AS_LISTPACK = 0;
+const FIELDS_AS_LISTPACK = 0;
 export const FIELDS_AS_STRINGS = 1;
 
 /** Whether a value with this first byte brings its own template. */
