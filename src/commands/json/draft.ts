@@ -1,3 +1,4 @@
+import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { Budget } from '../../budget/budget.ts';
 import { type Edit, JsonDocument } from '../../keyspace/json/document.ts';
 import { coalesce, outermost } from '../../keyspace/json/edits.ts';
@@ -61,7 +62,7 @@ export class Draft {
   /** Gives the key a new document. It keeps its deadline. */
   put(key: string, { text }: Parsed): void {
     this.checkLength(text.length);
-    this.#changes.set(key, { document: JsonDocument.of(text), isNew: true });
+    this.#note(key, { document: JsonDocument.of(text), isNew: true });
   }
 
   delete(key: string): void {
@@ -86,7 +87,13 @@ export class Draft {
       budget.spendSteps(SPLICE_STEPS + Math.floor(document.length / SHIFTED_CHARS));
       this.#undo.push([document, document.apply(edit)]);
     }
-    if (!this.#changes.has(key)) this.#changes.set(key, { document, isNew: false });
+    this.#note(key, this.#changes.get(key) ?? { document, isNew: false });
+  }
+
+  /** From feature level 5 on, keys are committed in the order of their last changes, which searches show. */
+  #note(key: string, change: Change): void {
+    if (this.keyspace.level >= FIFTH_LEVEL) this.#changes.delete(key);
+    this.#changes.set(key, change);
   }
 
   commit(): void {

@@ -1,7 +1,8 @@
 /** Commands that describe the values at a path. */
+import { type FeatureLevel, FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { Kind } from '../../keyspace/json/chars.ts';
 import type { JsonNode, JsonReader } from '../../keyspace/json/reader.ts';
-import { integerOf, unquote } from '../../keyspace/json/values.ts';
+import { integerOf, unquote, wideIntegerOf } from '../../keyspace/json/values.ts';
 import { ProtocolReply, type Reply, SimpleString } from '../../resp/reply.ts';
 import type { DataCommand, RunContext } from '../command.ts';
 import { jsonRead, readTarget, type Target } from './define.ts';
@@ -48,16 +49,19 @@ function namesOf(reader: JsonReader, object: JsonNode): Reply {
   return names;
 }
 
-function typeOf(reader: JsonReader, node: JsonNode): string {
+function typeOf(reader: JsonReader, node: JsonNode, level: FeatureLevel): string {
   const kind = reader.kind(node);
-  return kind === 'number' && integerOf(reader.text(node)) !== undefined ? 'integer' : kind;
+  const read = level >= FIFTH_LEVEL ? wideIntegerOf : integerOf;
+  return kind === 'number' && read(reader.text(node)) !== undefined ? 'integer' : kind;
 }
 
 function runType(context: RunContext, { key, path }: Target): Reply {
   const document = readDocument(context, key);
   const matches = document === undefined ? undefined : new Matches(document, path, context);
   const isMissing = matches === undefined || (path.isLegacy && matches.nodes.length === 0);
-  const reply = isMissing ? null : readEach(matches, undefined, typeOf);
+  const reply = isMissing
+    ? null
+    : readEach(matches, undefined, (reader, node) => typeOf(reader, node, context.keyspace.level));
   return new ProtocolReply(reply, [reply]);
 }
 

@@ -1,7 +1,7 @@
-import { type FeatureLevel, FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { type FeatureLevel, FIFTH_LEVEL, FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { replacement } from '../../keyspace/json/edits.ts';
 import { excerpt, JsonError } from '../../keyspace/json/error.ts';
-import { floatText, integerOf } from '../../keyspace/json/values.ts';
+import { fits64Bits, floatText, integerOf, wideIntegerOf } from '../../keyspace/json/values.ts';
 import type { Args } from '../../resp/args.ts';
 import { DoubleReply, ProtocolReply, type Reply } from '../../resp/reply.ts';
 import type { DataCommand } from '../command.ts';
@@ -35,7 +35,14 @@ function parseOperand(args: Args): Assignment {
   return { ...request, value };
 }
 
-/** Integers give an integer. One beyond 64 bits is an error, and below feature level 4 a rounded float. */
+function fitsSigned(value: bigint): boolean {
+  return BigInt.asIntN(64, value) === value;
+}
+
+/**
+ * Integers give an integer, and signed ones a signed one. One beyond 64 bits is an error, and below feature
+ * level 4 a rounded float. Below level 5, an operand from 2⁶³ on counts as a float.
+ */
 function calculate(
   arithmetic: Arithmetic,
   left: string,
@@ -44,14 +51,14 @@ function calculate(
 ): string {
   const isStrict = level >= FOURTH_LEVEL;
   const integers = (isStrict ? undefined : arithmetic.integersAtLevel3) ?? arithmetic.integers;
-  const a = integerOf(left);
-  const b = integerOf(right);
+  const [a, b] = [left, right].map(level >= FIFTH_LEVEL ? wideIntegerOf : integerOf);
   const exact = a === undefined || b === undefined ? undefined : integers(a, b);
-  if (exact !== undefined && BigInt.asIntN(64, exact) === exact) return String(exact);
-  if (exact !== undefined && isStrict) {
-    throw new JsonError(
-      'OVERFLOW numeric overflow: the result does not fit a signed 64-bit integer',
-    );
+  if (exact !== undefined) {
+    const isSigned = fitsSigned(a as bigint) && fitsSigned(b as bigint);
+    if (isSigned ? fitsSigned(exact) : fits64Bits(exact)) return String(exact);
+    const type = isSigned ? 'signed 64-bit' : '64-bit';
+    if (isStrict)
+      throw new JsonError(`OVERFLOW numeric overflow: the result does not fit a ${type} integer`);
   }
   const result = arithmetic.floats(Number(left), Number(right));
   if (!Number.isFinite(result)) throw new JsonError('OVERFLOW result is not a number');

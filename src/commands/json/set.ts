@@ -1,8 +1,9 @@
-import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { FIFTH_LEVEL, FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { addition, replacement } from '../../keyspace/json/edits.ts';
 import { excerpt, JsonError } from '../../keyspace/json/error.ts';
 import type { Parsed } from '../../keyspace/json/parse.ts';
 import { isStatic } from '../../keyspace/json/path.ts';
+import type { JsonNode } from '../../keyspace/json/reader.ts';
 import { Selector } from '../../keyspace/json/select.ts';
 import type { Args } from '../../resp/args.ts';
 import { OK, type Reply } from '../../resp/reply.ts';
@@ -82,11 +83,27 @@ function addMember(draft: Draft, key: string, matches: Matches, value: Parsed): 
     if (matches.miss === 'bounds') throw new JsonError('ERR index out of bounds');
     return false;
   }
-  const [parent] = new Selector(reader).select(path.steps.slice(0, -1));
-  if (parent === undefined || reader.kind(parent) !== 'object') return false;
+  const parent = parentObject(matches);
+  if (parent === undefined) return false;
   draft.checkDepth(parent.depth + 1 + value.depth);
   draft.edit(key, matches.document, [addition(reader, parent, `${last.names[0]}:${value.text}`)]);
   return true;
+}
+
+function parentObject({ reader, path }: Matches): JsonNode | undefined {
+  const [parent] = new Selector(reader).select(path.steps.slice(0, -1));
+  return parent !== undefined && reader.kind(parent) === 'object' ? parent : undefined;
+}
+
+/** Whether a path has a match in the present document, or names a member that can be added. */
+function isAssignable(draft: Draft, { key, path }: Target): boolean {
+  const document = draft.find(key);
+  if (document === undefined) return false;
+  const matches = new Matches(document, path, draft);
+  if (matches.nodes.length > 0) return true;
+  return (
+    isStatic(path) && path.steps.at(-1)?.kind === 'names' && parentObject(matches) !== undefined
+  );
 }
 
 /** For JSON.MERGE and JSON.MSET. False: the path cannot be created, which is an error at feature level 3. */
@@ -121,8 +138,23 @@ interface Part extends Assignment {
 
 function runMset(draft: Draft, parts: readonly Part[]): Reply {
   draft.budget.put(parts.length);
-  for (const part of parts) part.isDone = assignIfPossible(draft, part, draft.parse(part.value));
-  return parts.every(({ isDone }) => isDone) ? OK : null;
+  const exposed = draft.keyspace.level >= FIFTH_LEVEL ? exposedParts(draft, parts) : new Set();
+  for (const part of parts) {
+    const value = draft.parse(part.value);
+    const isOvertaken = exposed.has(part) && !isAssignable(draft, part);
+    part.isDone = !isOvertaken && assignIfPossible(draft, part, value);
+  }
+  return parts.every((part) => part.isDone || exposed.has(part)) ? OK : null;
+}
+
+/**
+ * The parts that can be set at the start, and follow another on their key. Redis checks all paths first, so
+ * it is no failure if an earlier part then takes their place away.
+ */
+function exposedParts(draft: Draft, parts: readonly Part[]): Set<Part> {
+  const keys = new Set<string>();
+  const isRepeated = ({ key }: Part): boolean => keys.size === keys.add(key).size;
+  return new Set(parts.filter((part) => isRepeated(part) && isAssignable(draft, part)));
 }
 
 /** Valkey and feature level 3 refuse a part that cannot be created, so replicas get only the others. */

@@ -42,6 +42,17 @@ export function integerOf(number: string): bigint | undefined {
   return BigInt.asIntN(64, value) === value ? value : undefined;
 }
 
+/** The same, signed or not. */
+export function wideIntegerOf(number: string): bigint | undefined {
+  if (number.length > INT64_CHARS || !isWhole(number)) return undefined;
+  const value = BigInt(number);
+  return fits64Bits(value) ? value : undefined;
+}
+
+export function fits64Bits(value: bigint): boolean {
+  return value >= -(2n ** 63n) && value < 2n ** 64n;
+}
+
 /** Exact for 64-bit integers, signed or not. */
 function numberOf(number: string): number | bigint {
   const isLong = number.length > SAFE_CHARS && number.length <= INT64_CHARS;

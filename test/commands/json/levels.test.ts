@@ -31,17 +31,48 @@ const CASES: readonly [string, string, Outcome, Outcome][] = [
   ['{}', 'MSET $.a 1 none $.b 2', [/at the root/, '{}'], [/at the root/, '{}']],
 ];
 
-for (const [before, line, ...outcomes] of CASES) {
-  t.test(`JSON.${line} on ${before} follows the entry's feature level`, async (t) => {
-    for (const [i, [reply, after]] of outcomes.entries()) {
-      const h = new Harness();
-      h.keyspace.level = 3 + i;
-      h.call('JSON.SET', 'k', '$', before);
-      const [name, ...rest] = line.split(' ');
-      const got = h.call(`JSON.${name}`, 'k', ...rest);
-      if (reply instanceof RegExp) t.match(got, { error: reply });
-      else t.same(got, reply);
-      t.equal(h.call('JSON.GET', 'k'), after);
-    }
-  });
+const WIDE = '10000000000000000001';
+const WIDEST = '18446744073709551615';
+const sum = (text: string): Outcome => [text, text];
+
+/** The same for feature levels 4 and 5. */
+const LATER_CASES: typeof CASES = [
+  [`[${WIDE}]`, 'NUMINCRBY $[0] 1', sum('[1e+19]'), sum('[10000000000000000002]')],
+  ['-2', `NUMINCRBY . ${WIDE}`, sum('1e+19'), sum('9999999999999999999')],
+  [WIDE, 'NUMINCRBY . -9000000000000000000', sum('1e+18'), sum('1000000000000000001')],
+  [WIDE, 'NUMMULTBY . 1', sum('1e+19'), sum(WIDE)],
+  [WIDE, 'NUMPOWBY . 1', sum('1e+19'), sum(WIDE)],
+  [WIDE, 'NUMMULTBY . -1', sum('-1e+19'), [/^OVERFLOW/, WIDE]],
+  [WIDE, 'NUMINCRBY . 0.5', sum('1e+19'), sum('1e+19')],
+  [WIDEST, 'NUMINCRBY . 1', sum('1.8446744073709552e+19'), [/^OVERFLOW/, WIDEST]],
+  [MOST, 'NUMINCRBY . 1', [/^OVERFLOW/, MOST], [/^OVERFLOW/, MOST]],
+  [WIDEST, 'TYPE .', ['number', WIDEST], ['integer', WIDEST]],
+  [`[1e19,${WIDE}]`, `DEL $[?(@==${WIDE})]`, [1, '[1e19]'], [1, '[1e19]']],
+  [`[1e19,${WIDE}]`, `ARRINDEX . ${WIDE}`, [1, `[1e19,${WIDE}]`], [1, `[1e19,${WIDE}]`]],
+  ['{"a":{"b":1}}', 'MSET $ {} k $.a.b 2', [null, '{}'], ['OK', '{}']],
+  ['{"a":{}}', 'MSET $.a 1 k $.a.b 2 k $.c 3', [null, '{"a":1,"c":3}'], ['OK', '{"a":1,"c":3}']],
+  ['{"a":[1]}', 'MSET $.a [] k $.a[0] 2', [/out of bounds/, '{"a":[1]}'], ['OK', '{"a":[]}']],
+  ['{"a":[1]}', 'MSET $.a [] k $.a[*] 2', [/static path/, '{"a":[1]}'], ['OK', '{"a":[]}']],
+  ['{"a":1}', 'MSET $.a 2 k $.x.y 2', [null, '{"a":2}'], [null, '{"a":2}']],
+];
+
+for (const [lower, [before, line, ...outcomes]] of [
+  ...CASES.map((one) => [3, one] as const),
+  ...LATER_CASES.map((one) => [4, one] as const),
+]) {
+  t.test(
+    `JSON.${line} on ${before} follows feature levels ${lower} and ${lower + 1}`,
+    async (t) => {
+      for (const [i, [reply, after]] of outcomes.entries()) {
+        const h = new Harness();
+        h.keyspace.level = lower + i;
+        h.call('JSON.SET', 'k', '$', before);
+        const [name, ...rest] = line.split(' ');
+        const got = h.call(`JSON.${name}`, 'k', ...rest);
+        if (reply instanceof RegExp) t.match(got, { error: reply });
+        else t.same(got, reply);
+        t.equal(h.call('JSON.GET', 'k'), after);
+      }
+    },
+  );
 }
