@@ -109,9 +109,9 @@ export class Database extends ReadableDatabase {
   touchAside(key: string, changes = 1): void {
     const id = this.#findLive(key);
     if (id === -1) return;
-    const version = this.entries.version(id);
+    const stamp = this.entries.stamp(id);
     this.#edited(id, key, changes);
-    this.entries.setVersion(id, version);
+    this.entries.setVersion(id, stamp);
     this.state.crossGroup.noteUnversioned(this.entries.word(id, HASH), this.state.index);
   }
 
@@ -412,7 +412,7 @@ export class Database extends ReadableDatabase {
     if (!state.interests.isEmpty) state.interests.note(this.index, key);
     state.observer?.changed(this.index, key, how);
     this.onChange?.(key);
-    this.entries.setVersion(id, state.index);
+    this.entries.setVersion(id, state.writeOrder.next(state.index, state.level));
     this.used(id, state.clock);
     state.dirty += changes;
     this.revision++;
@@ -446,7 +446,7 @@ export class Database extends ReadableDatabase {
       key,
       value: entries.hasLongText(id) ? undefined : expiry.value(id),
       deadline: expiry.of(id),
-      version: entries.version(id),
+      stamp: entries.stamp(id),
     });
   }
 
@@ -464,7 +464,7 @@ export class Database extends ReadableDatabase {
     if (found === -1) this.#add(key, value, 0);
     else this.#put(found, key, value, 0);
     const id = this.table.find(key);
-    this.entries.setVersion(id, saved.version);
+    this.entries.setVersion(id, saved.stamp);
     if (saved.deadline === undefined) this.expiry.clear(id);
     else this.expiry.set(id, saved.deadline);
   }

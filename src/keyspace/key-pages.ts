@@ -7,7 +7,12 @@ import type { Changes } from './snapshot/changes.ts';
 import { Parts } from './snapshot/parts.ts';
 import { TextParts } from './snapshot/text-parts.ts';
 import { type KeyEntries, NO_PART } from './tables/key-entries.ts';
+import { placeOf } from './tables/write-order.ts';
 import { encodeInline, encodeValue, type ObjectValue, TAG_TEXT } from './value-codec.ts';
+
+/** The flags that follow the version of a key. */
+export const HAS_DEADLINE = 1;
+export const HAS_PLACE = 2;
 
 /**
  * Keys per page, as a power of two: few, so that one changed key costs little; several, so that a
@@ -89,7 +94,9 @@ export class KeyPages extends Parts {
       entries.writeKey(id, into);
       into.varint(entries.version(id));
       const deadline = expiry.of(id);
-      into.byte(deadline === undefined ? 0 : 1);
+      const place = placeOf(entries.stamp(id));
+      into.byte((deadline === undefined ? 0 : HAS_DEADLINE) | (place === 0 ? 0 : HAS_PLACE));
+      if (place !== 0) into.varint(place);
       if (deadline !== undefined) into.double(deadline);
       if (entries.hasText(id)) {
         if (this.texts?.writeReference(id, into) === true) continue;

@@ -85,6 +85,7 @@ export class Keyspace {
     this.#hash = new KeyHash(seed);
     this.replaced = new ReplacedDatabases(this.#state, this.#hash, this.#databases);
     this.programs = new Database(PROGRAMS_INDEX, this.#state, this.#hash);
+    this.#state.writeOrder.programs = () => this.programs;
     this.crossGroup.open(this.programs, NO_INDEX);
     this.resize(databases);
   }

@@ -1,4 +1,5 @@
 import type { Span } from '../base/bytes.ts';
+import { FIFTH_LEVEL } from '../base/feature-level.ts';
 import { NO_INDEX, type UnixMs } from '../base/ids.ts';
 import type { Prng } from '../base/prng.ts';
 import { SLOTS, slotOfKey } from '../slots/key-slot.ts';
@@ -194,6 +195,15 @@ export abstract class ReadableDatabase {
     // Some fields are gone but not deleted yet; their deletion will be another change.
     if (this.expiry.isPartlyGone(id)) return NEVER_EQUAL;
     return this.history.present(this.entries.version(id));
+  }
+
+  /**
+   * Sorts existing keys by their last write. From feature level 5 on it also orders those of one entry, and
+   * SWAPDB keeps it.
+   */
+  writtenAt(key: string): number {
+    const id = this.state.level < FIFTH_LEVEL ? -1 : this.#live(key);
+    return id === -1 || this.expiry.isPartlyGone(id) ? this.version(key) : this.entries.stamp(id);
   }
 
   /**

@@ -1,6 +1,6 @@
 import { type Span, textIn } from '../base/bytes.ts';
 import type { LogIndex } from '../base/ids.ts';
-import { type KeyPages, PAGE_BITS, PAGE_KEYS } from './key-pages.ts';
+import { HAS_DEADLINE, HAS_PLACE, type KeyPages, PAGE_BITS, PAGE_KEYS } from './key-pages.ts';
 import { type Database, FOLLOW_STATE_KEY, type Keyspace, LOAD_STATE_KEY } from './keyspace.ts';
 import type { SavedKeyspace } from './saved.ts';
 import { ByteReader, Malformed } from './snapshot/byte-reader.ts';
@@ -12,6 +12,7 @@ import { TextReference } from './snapshot/text-reference.ts';
 import { type Trial, TrialTexts } from './snapshot/trial.ts';
 import type { LoadContext, ValueLoader } from './snapshot/value-form.ts';
 import type { RecordPlace } from './snapshot/writing.ts';
+import { stampOf } from './tables/write-order.ts';
 import type { Value } from './value.ts';
 import { decodeValue, Reference } from './value-codec.ts';
 
@@ -168,7 +169,9 @@ export class SnapshotLoading {
   #key(database: Database, restoring: Restoring | null, from: ByteReader): void {
     const name = from.span();
     const version = from.varint() as LogIndex;
-    const deadline = from.byte() === 0 ? undefined : from.double();
+    const flags = from.byte();
+    const stamp = (flags & HAS_PLACE) === 0 ? version : stampOf(version, from.varint());
+    const deadline = (flags & HAS_DEADLINE) === 0 ? undefined : from.double();
     if (restoring === null) {
       this.#tryValue(database, name, from);
       return;
@@ -180,7 +183,7 @@ export class SnapshotLoading {
       entry = restoring.value(textIn(name), isWhole ? value : 0);
       if (!isWhole) this.#owners.set(value.id, { database, entry, reference: value });
     }
-    restoring.date(entry, version, deadline);
+    restoring.date(entry, stamp, deadline);
   }
 
   #tryValue(database: Database, name: Span, from: ByteReader): void {

@@ -9,6 +9,7 @@ import { Interests } from './interests.ts';
 import type { CommandObserver, KeyObserver } from './observer.ts';
 import { Changes } from './snapshot/changes.ts';
 import { SlotPages } from './snapshot/slot-pages.ts';
+import { WriteOrder } from './tables/write-order.ts';
 
 /** A power of two: takes 128 KB, and one deleted key in this many looks like a given watched one. */
 const DELETION_SLOTS = 16384;
@@ -47,6 +48,7 @@ export class SharedState {
   /** What all keys and values take in memory, in units of 8 bytes. An estimate of this node. */
   weight = 0;
   readonly checksum: ChangeChecksum = new ChangeChecksum();
+  readonly writeOrder: WriteOrder = new WriteOrder();
   readonly accesses: Accesses = new Accesses();
   /** Keys that blocked commands wait for. */
   readonly interests: Interests = new Interests();
@@ -85,6 +87,7 @@ export class SharedState {
     this.formerSlots = null;
     this.isFollowing = false;
     this.hasEmptiedHashes = false;
+    this.writeOrder.reset();
     this.#deletions.fill(0);
     this.changes = changes;
     this.deletions = new SlotPages(changes, this.#deletions, deletionsId);

@@ -2,10 +2,11 @@
 
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { storedText } from '../keyspace/string/stored-text.ts';
+import { SEARCH_ITEMS_KEY } from '../keyspace/tables/write-order.ts';
 import { ALIAS, INDEX } from './item-names.ts';
 
 /** Lists those keys, sorted, as a JSON array. Absent if there are none. */
-export const ITEMS = 'search-items';
+export const ITEMS: string = SEARCH_ITEMS_KEY;
 
 export function catalogItems(keyspace: Keyspace): string[] {
   return JSON.parse(storedText(keyspace, ITEMS) ?? '[]');

@@ -1,6 +1,7 @@
 /** The documents that an index keeps out, for FT.INFO. */
 
 import { type Budget, MIN_ENTRY_BYTES } from '../budget/budget.ts';
+import { placeOf } from '../keyspace/tables/write-order.ts';
 import { documentAllowance, scalarAt } from './contents/extract.ts';
 import type { SearchIndex } from './contents/search-index.ts';
 import { excerpt } from './errors.ts';
@@ -14,13 +15,16 @@ export interface FieldFailures {
   readonly count: number;
   readonly key: string;
   readonly version: number;
+  /** Absent: it was the first write of that entry. */
+  readonly placeInEntry?: number;
   readonly reason: string;
 }
 
-type Written = Pick<FieldFailures, 'key' | 'version'>;
+type Written = Pick<FieldFailures, 'key' | 'version' | 'placeInEntry'>;
 
 function isLater(a: Written, b: Written): boolean {
-  return a.version === b.version ? a.key > b.key : a.version > b.version;
+  const lead = a.version - b.version || (a.placeInEntry ?? 0) - (b.placeInEntry ?? 0);
+  return lead === 0 ? a.key > b.key : lead > 0;
 }
 
 export function failuresOf(index: SearchIndex, budget: Budget): FieldFailures[] {
@@ -28,9 +32,11 @@ export function failuresOf(index: SearchIndex, budget: Budget): FieldFailures[] 
   budget.look(index.keys.size);
   const last = new Map<number, Written & { count: number; isTooLarge: boolean }>();
   for (const { document, place, isTooLarge } of index.failures()) {
+    const stamp = index.versions.get(document);
     const one = {
       key: index.keys.text(document),
-      version: index.versions.get(document),
+      version: Math.floor(stamp),
+      placeInEntry: placeOf(stamp),
       isTooLarge,
     };
     const known = last.get(place);
@@ -43,12 +49,12 @@ export function failuresOf(index: SearchIndex, budget: Budget): FieldFailures[] 
   const fields = [...index.schema.fields.values()];
   return [...last]
     .sort(([a], [b]) => a - b)
-    .map(([place, { key, version, count, isTooLarge }]) => {
+    .map(([place, { key, version, placeInEntry, count, isTooLarge }]) => {
       const field = fields[place] as Field;
       const reason = isTooLarge
         ? `The document is too large to index, at field \`${excerpt(field.name)}\``
         : misfit(index, field, key, budget);
-      return { place, count, key, version, reason };
+      return { place, count, key, version, reason, ...(placeInEntry ? { placeInEntry } : {}) };
     });
 }
 

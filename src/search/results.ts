@@ -6,7 +6,7 @@ export type Pair = readonly [name: string, value: string];
 
 export interface Hit {
   readonly key: string;
-  /** The entry of its group that has last written it. */
+  /** When its group has last written it: an entry, and a fraction for the place in that. */
   readonly version: number;
   readonly score: number;
   /** What SORTBY orders by; null: the document lacks it, or there is no SORTBY. */
@@ -20,6 +20,8 @@ export interface Results<T extends Hit = Hit> {
   readonly total: number;
   /** The K of a KNN query. */
   readonly nearest: number | null;
+  /** Below feature level 5, the key alone decides among equal distances. */
+  readonly ordersNearestByKey?: boolean;
   /** In no order: at least those up to the end of the requested page, or the K nearest. */
   readonly hits: readonly T[];
 }
@@ -38,14 +40,19 @@ function compare(a: Hit['sortKey'], b: Hit['sortKey'], direction = 1): number {
 /** The order of a reply is the same on every node. As in Redis, the order of writing breaks ties. */
 export function pageOf<T extends Hit>(
   request: SearchRequest,
-  { hits, nearest }: Results<T>,
+  { hits, nearest, ordersNearestByKey }: Results<T>,
   from: number = request.offset,
 ): T[] {
   const { sortBy, isDescending, offset, limit } = request;
   let sorted = [...hits];
   if (nearest !== null)
     sorted = sorted
-      .sort((a, b) => compare(a.distance, b.distance) || compare(a.key, b.key))
+      .sort(
+        (a, b) =>
+          compare(a.distance, b.distance) ||
+          (ordersNearestByKey ? 0 : a.version - b.version) ||
+          compare(a.key, b.key),
+      )
       .slice(0, nearest);
   const direction = isDescending ? -1 : 1;
   if (nearest === null || sortBy !== null)

@@ -1,4 +1,5 @@
-import { type FeatureLevel, NEWEST_LEVEL } from '../base/feature-level.ts';
+import { type FeatureLevel, FIFTH_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
+import { placeOf, stampOf } from '../keyspace/tables/write-order.ts';
 import { replyBytes } from '../resp/encoder.ts';
 import { parseDouble } from '../resp/numbers.ts';
 import type { Reply } from '../resp/reply.ts';
@@ -28,6 +29,8 @@ interface SearchPart {
   readonly rows: readonly Row[];
   /** Of each row. A group at feature level 3 has none, and orders by key. */
   readonly ranks?: readonly (readonly [score: string | null, version: number])[];
+  /** From feature level 5 on: the place of each row's write in its entry. */
+  readonly places?: readonly number[];
 }
 
 /** FT.SEARCH. */
@@ -72,8 +75,11 @@ export class SearchRead implements IndexRead<SearchPart> {
         `ERR the results of one group exceed ${MAX_PART_BYTES} bytes. Use a smaller LIMIT, or RETURN`,
       );
     if (request.isByKey) return { total, nearest, rows };
-    const ranks = wanted.map(({ score, version }) => [sortKeyText(score), version] as const);
-    return { total, nearest, rows, ranks };
+    const ranks = wanted.map(
+      ({ score, version }) => [sortKeyText(score), Math.floor(version)] as const,
+    );
+    if (context.keyspace.level < FIFTH_LEVEL) return { total, nearest, rows, ranks };
+    return { total, nearest, rows, ranks, places: wanted.map(({ version }) => placeOf(version)) };
   }
 
   merge(_head: IndexHead, parts: readonly SearchPart[]): Reply {
@@ -82,12 +88,12 @@ export class SearchRead implements IndexRead<SearchPart> {
       parts.reduce((sum, part) => sum + part.total, 0),
       nearest ?? Number.POSITIVE_INFINITY,
     );
-    const hits = parts.flatMap(({ rows, ranks }) =>
+    const hits = parts.flatMap(({ rows, ranks, places }) =>
       rows.map(([key, sortKey, distance, content], i): LoadedHit => {
         const [score = null, version = 0] = ranks?.[i] ?? [];
         return {
           key,
-          version,
+          version: stampOf(version, places?.[i] ?? 0),
           score: Number(sortKeyIn(score)),
           sortKey: sortKeyIn(sortKey),
           distance: Number(sortKeyIn(distance)),
@@ -95,7 +101,9 @@ export class SearchRead implements IndexRead<SearchPart> {
         };
       }),
     );
-    return searchReply(this.request, total, pageOf(this.request, { total, nearest, hits }));
+    const ordersNearestByKey = parts.some(({ places }) => places === undefined);
+    const page = pageOf(this.request, { total, nearest, ordersNearestByKey, hits });
+    return searchReply(this.request, total, page);
   }
 }
 

@@ -117,7 +117,7 @@ function sorted(documents, by, direction = 1) {
 }
 
 /** At feature level 3, keys break ties. Later the order of writing does, and all scores are made equal. */
-export function randomSearch(random: Prng, on: string, level = 4) {
+export function randomSearch(random: Prng, on: string, level = 5) {
   const origin = point(random);
   const [text, matches] = filter(random, origin, 3);
   const k = random.chance(0.3) ? random.below(12) : null;
@@ -136,7 +136,7 @@ export function randomSearch(random: Prng, on: string, level = 4) {
       const measured = found
         .filter(({ v }) => v)
         .map((d) => ({ ...d, far: distance(d.v, origin) }));
-      found = sorted(measured, 'far').slice(0, k);
+      found = sorted(level > 4 ? inWrittenOrder(measured, 1) : measured, 'far').slice(0, k);
     }
     if (by !== null) found = sorted(inWrittenOrder(found, direction), by, direction);
     else if (k === null) found = inWrittenOrder(found, 1);

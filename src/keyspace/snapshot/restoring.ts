@@ -1,5 +1,4 @@
 import { type Span, textIn } from '../../base/bytes.ts';
-import type { LogIndex } from '../../base/ids.ts';
 import type { Expiry } from '../expiry.ts';
 import { readPackedHash } from '../hash/packed-record.ts';
 import { TAG_HASH } from '../hash/type.ts';
@@ -36,9 +35,9 @@ export class Restoring {
   }
 
   /** Completes each key that was added. */
-  date(id: number, version: LogIndex, deadline: number | undefined): void {
+  date(id: number, stamp: number, deadline: number | undefined): void {
     const { entries, expiry } = this.#keys;
-    entries.setVersion(id, version);
+    entries.setVersion(id, stamp);
     entries.setWord(id, ACCESSED, this.#accessed);
     if (deadline !== undefined) expiry.set(id, deadline);
   }

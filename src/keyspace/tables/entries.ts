@@ -63,11 +63,17 @@ export class Entries<V> {
   }
 
   version(id: number): LogIndex {
-    return this.#chunk(id).versions[(id & CHUNK_MASK) * VERSION_STRIDE + VERSION] as LogIndex;
+    return Math.floor(this.stamp(id)) as LogIndex;
   }
 
-  setVersion(id: number, version: LogIndex): void {
-    this.#chunk(id).versions[(id & CHUNK_MASK) * VERSION_STRIDE + VERSION] = version;
+  /** The version with the fraction of `write-order.ts`. */
+  stamp(id: number): number {
+    return this.#chunk(id).versions[(id & CHUNK_MASK) * VERSION_STRIDE + VERSION] as number;
+  }
+
+  /** Takes a version or a stamp. */
+  setVersion(id: number, stamp: number): void {
+    this.#chunk(id).versions[(id & CHUNK_MASK) * VERSION_STRIDE + VERSION] = stamp;
   }
 
   /** Adds an entry with zero in every column but key and value. */

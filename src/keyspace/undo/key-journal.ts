@@ -10,7 +10,8 @@ const KEY_BYTES = 64;
 const SAVED_BYTES = 200;
 
 /** A key as it was. A long text is not copied out of its cell unless the key loses it. */
-export interface RecordedKey extends Omit<SavedEntry, 'value'> {
+export interface RecordedKey extends Omit<SavedEntry, 'value' | 'version'> {
+  readonly stamp: number;
   value: Value | undefined;
 }
 

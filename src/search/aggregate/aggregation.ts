@@ -1,3 +1,4 @@
+import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { Budget } from '../../budget/budget.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
@@ -98,7 +99,9 @@ export class Aggregation implements IndexRead<AggregatePart> {
     const plan = new Plan(properties);
     if (nearest !== null) {
       const [limit, name] = nearest;
-      const slots = [properties.slotOf(name), properties.hidden({ kind: 'key' })];
+      // From feature level 5 on the order of writing breaks ties. The slot stays, for groups that are behind.
+      const tie = properties.hidden(schema.level < FIFTH_LEVEL ? { kind: 'key' } : null);
+      const slots = [properties.slotOf(name), tie];
       const keys = slots.map((slot) => ({ slot, direction: 1 }));
       plan.steps.push({ kind: 'arrange', keys, offset: 0, limit, isNearest: true });
     }

@@ -58,7 +58,7 @@ export class SearchIndex implements Meter {
   readonly db: Database;
   /** The id of a key is that of its document. */
   readonly keys: Dictionary = new Dictionary(this);
-  /** By document: the entry that has last written it. */
+  /** By document: when it was last written, as `Database.writtenAt` says. */
   readonly versions: Column = new Column(this, Float64Array);
   readonly #ownScores: Column = new Column(this, Float64Array);
   /** By document: 0, or twice the place of the field that keeps it out, plus 2, or 3 if it is too large. */
@@ -357,7 +357,7 @@ export class SearchIndex implements Meter {
       id,
       weight + this.#setWords(id, values === null ? undefined : document, values),
     );
-    this.versions.set(id, document === undefined ? 0 : db.version(key));
+    this.versions.set(id, document === undefined ? 0 : db.writtenAt(key));
     let i = 0;
     for (const field of this.schema.fields.values())
       this.field(field).set(id, values?.[i++] ?? {}, this.changedAt);

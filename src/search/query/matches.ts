@@ -1,4 +1,4 @@
-import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { FIFTH_LEVEL, FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { Budget } from '../../budget/budget.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
 import type { SearchContext } from '../context.ts';
@@ -35,7 +35,7 @@ export class Matches {
     if (keyspace.level >= FOURTH_LEVEL) this.matcher.estimates.checkPatterns(this.query.filter);
   }
 
-  /** With KNN, the nearest of this group. Among equals the lower key wins, except in FT.HYBRID. */
+  /** With KNN, the nearest of this group. */
   get documents(): Int32Array {
     this.#documents ??= this.#find();
     return this.#documents;
@@ -45,7 +45,7 @@ export class Matches {
     return this.index.keys.text(document);
   }
 
-  /** The entry that has last written the document. Like its key, it is the same on all nodes of its group. */
+  /** When the document was last written. Like its key, it is the same on all nodes of its group. */
   version(document: number): number {
     return this.index.versions.get(document);
   }
@@ -111,9 +111,11 @@ export class Matches {
     if (nearest === null) return matches;
     const { postings } = this.index.field(nearest.distance.field);
     const distances = this.matcher.distances(nearest.distance, matches);
-    const chosen = this.#options.isHybrid
-      ? this.first(matches, distances, nearest.count)
-      : lowest(this.index, matches, distances, nearest.count);
+    // Among equals the lower key has won below feature level 5, except in FT.HYBRID.
+    const chosen =
+      this.#options.isHybrid || this.index.schema.level >= FIFTH_LEVEL
+        ? this.first(matches, distances, nearest.count)
+        : lowest(this.index, matches, distances, nearest.count);
     return Int32Array.from(chosen.filter((document) => postings.has(document)));
   }
 }

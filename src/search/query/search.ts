@@ -1,3 +1,4 @@
+import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { Budget } from '../../budget/budget.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { extract } from '../contents/extract.ts';
@@ -47,7 +48,12 @@ export class Search {
     if (filter.kind === 'all' && nearest === null && this.#isListing) return this.#listing();
     const { documents } = this.#matches;
     const chosen = nearest === null ? this.#first(documents) : Array.from(documents);
-    return { total: documents.length, nearest: nearest?.count ?? null, hits: this.#hits(chosen) };
+    return {
+      total: documents.length,
+      nearest: nearest?.count ?? null,
+      ordersNearestByKey: this.#index.schema.level < FIFTH_LEVEL,
+      hits: this.#hits(chosen),
+    };
   }
 
   /** Reads what the reply shows of these hits. */

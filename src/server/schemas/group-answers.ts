@@ -105,7 +105,10 @@ const INDEX_COUNTS = object(
   fields(COUNT, 'words postings positions'),
 );
 const FAILED = list(
-  object({ ...fields(COUNT, 'place count version'), ...fields(STRING, 'key reason') }),
+  object(
+    { ...fields(COUNT, 'place count version'), ...fields(STRING, 'key reason') },
+    { placeInEntry: COUNT },
+  ),
 );
 
 export const QUERY_STATISTICS: Schema = list(
@@ -118,7 +121,7 @@ export const QUERY_STATISTICS: Schema = list(
 export const SEARCH_PART: Schema = nullable(
   object(
     { ...INDEX, total: COUNT, nearest: nullable({ ...INTEGER, minimum: 0 }), rows: list(ROW) },
-    { ranks: list(tuple(nullable(STRING), COUNT)) },
+    { ranks: list(tuple(nullable(STRING), COUNT)), places: list(COUNT) },
   ),
 );
 export const INFO_PART: Schema = nullable(

@@ -52,7 +52,8 @@ function change(random: Prng, nodes: Harness[], keys: number): void {
 for (const [keys, perRound, level] of [
   [40, 5, 3],
   [40, 5, 4],
-  [1200, 80, 4],
+  [40, 5, 5],
+  [1200, 80, 5],
 ])
   t.test(
     `random queries on ${keys} keys at level ${level} agree with a scan, and cost the same on a rebuilt index`,
@@ -60,7 +61,7 @@ for (const [keys, perRound, level] of [
       const random = new Prng(keys, SEED);
       const nodes = [new Harness(), new Harness()];
       for (const { keyspace } of nodes) keyspace.level = level;
-      const versionOf = (key) => nodes[0].keyspace.database(0).version(key);
+      const versionOf = (key) => nodes[0].keyspace.database(0).writtenAt(key);
       let found = 0;
       for (let done = 0; done < CASES; done += perRound) {
         change(random, nodes, keys);

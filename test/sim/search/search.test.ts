@@ -143,7 +143,7 @@ t.test('three groups answer like a scan on both ports, also while slots move', a
       [0, 1, 2]
         .map((group) => s.leader(group).server.node.replica)
         .find(({ keyspace: { slots } }) => slots.serves(slots.slotOf(0, key))) ?? {};
-    return keyspace?.database(0).version(key);
+    return keyspace?.database(0).writtenAt(key);
   };
   for (let i = 0; i < 45; i++) {
     if (i === 9) connect(s.leader(0)).send('RAFT.SLOTS', 'MOVE', s.id(2), '0-3000');
