@@ -1,3 +1,4 @@
+import type { Skipped } from '../commands/follow/skipped.ts';
 import { Malformed } from '../keyspace/rdb/malformed.ts';
 import { Truncated } from './window.ts';
 
@@ -13,6 +14,10 @@ export class FileProblem extends Error {
 export interface Leniency {
   /** Values and commands that balsa lacks are left out with a warning, instead of being refused. */
   readonly skipsUnsupported: boolean;
+  /** What the user can do to have them left out. Absent: the option of an import. */
+  readonly skipOption?: string;
+  /** Hears of each key and search index that is left out in that way, in place of {@link warn}. */
+  readonly onSkip?: (skipped: Skipped, what: string) => void;
   /** Search indexes are left out, without a warning. */
   readonly ignoresIndexes?: boolean;
   readonly warn: (text: string) => void;
@@ -58,12 +63,14 @@ export function unsupported(
   place: Place,
   what: string,
   otherRemedy = '',
+  skipped?: Skipped,
 ): void {
   if (!leniency.skipsUnsupported) {
+    const option = leniency.skipOption ?? 'balsa-admin import --skip-unsupported';
     throw new FileProblem(
-      `${placeText(place)}: balsa does not support ${what}. balsa-admin import ` +
-        `--skip-unsupported leaves it out${otherRemedy}`,
+      `${placeText(place)}: balsa does not support ${what}. ${option} leaves it out${otherRemedy}`,
     );
   }
-  leniency.warn(`${placeText(place)}: left out ${what}`);
+  if (skipped !== undefined && leniency.onSkip !== undefined) leniency.onSkip(skipped, what);
+  else leniency.warn(`${placeText(place)}: left out ${what}`);
 }

@@ -297,16 +297,20 @@ export class RdbReader {
     if (type === rdb.RDB_MODULE) return this.#moduleValue(keyWeight);
     const missing = missingRdbType(type, this.#fileVersion);
     if (missing === undefined) throw this.#unknown(type);
-    unsupported(this.#leniency, this.place, MISSING_VALUES[missing]);
+    this.#unsupported(missing, MISSING_VALUES[missing]);
     skipMissingValue(window, type);
     return this.#leaveOut();
+  }
+
+  #unsupported(type: string, what: string): void {
+    unsupported(this.#leniency, this.place, what, '', { db: this.db, name: this.#key ?? '', type });
   }
 
   #moduleValue(keyWeight: number): boolean {
     const { window } = this;
     const name = readModuleName(window);
     if (typeOfModule(name) === undefined) {
-      unsupported(this.#leniency, this.place, `a value of the module type ${name}`);
+      this.#unsupported(name, `a value of the module type ${name}`);
       skipModuleItems(window);
       return this.#leaveOut();
     }

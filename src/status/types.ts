@@ -283,6 +283,9 @@ export interface ReplicationStatus {
   readonly cutAgeSeconds?: number | null;
   /** If it has only one group of a sharded source: that group's slots. */
   readonly slots?: string | null;
+  /** With SKIP-UNSUPPORTED: the keys and search indexes that the copy lacks, and the skipped writes. */
+  readonly skippedKeys?: number | null;
+  readonly skippedWrites?: number | null;
   /** Why it has halted, or on the leader why the link is down or stalled. */
   readonly problem: string | null;
   /** Only the leader has one. */

@@ -38,7 +38,7 @@ export function int64(value: number): Buffer {
   return bytes;
 }
 
-export function length(value: number): Buffer {
+export function length(value: number | bigint): Buffer {
   const writer = new Writer();
   writer.length(value);
   return writer.written();

@@ -10,14 +10,17 @@ import { entryExclusion } from '../load/exclusions.ts';
 import { dropLoaded, dropReplaced, loadPiece, makeWay } from '../load/load-entry.ts';
 import { loadState, setLoadState } from '../load/state.ts';
 import { adoptCopiedIndexes, installStagedIndexes } from '../search/replication/from-source.ts';
+import { forgetSkipped, type SkipChange, type Skips, storeSkipChanges } from './skipped.ts';
 import { readSourceItems, runSourceItems, runWhole, type SourceItem } from './source-stream.ts';
 import {
   type FollowState,
   followState,
+  inheritedBy,
   noteLine,
   type Position,
   setAlias,
   setFollowState,
+  skipsUnsupported,
 } from './state.ts';
 
 /** What a leader appends for one attempt. Stored in logs as JSON. */
@@ -31,12 +34,16 @@ export type FollowStep =
       readonly former?: Position | undefined;
     }
   | { readonly kind: 'piece'; readonly number: number; readonly version: number }
+  /** From level 5 on: some of what the file has and the pieces lack. */
+  | { readonly kind: 'skipped'; readonly changes: readonly SkipChange[] }
   | { readonly kind: 'loaded'; readonly pieces: number; readonly position: Position }
   /** Whole commands and transactions. The source may go on under another `id`. */
-  | ({ readonly kind: 'stream'; readonly from: number; readonly to: number } & Pick<
-      Position,
-      'id' | 'cursor' | 'time'
-    >)
+  | ({
+      readonly kind: 'stream';
+      readonly from: number;
+      readonly to: number;
+      readonly skips?: Skips | undefined;
+    } & Pick<Position, 'id' | 'cursor' | 'time'>)
   | {
       readonly kind: 'members';
       readonly members: readonly string[];
@@ -56,7 +63,10 @@ export type FollowStep =
     };
 
 export type FollowOperation =
-  | ({ readonly kind: 'follow' } & Pick<FollowState, 'host' | 'port' | 'isBySentinel'>)
+  | ({ readonly kind: 'follow'; readonly skips?: true | undefined } & Pick<
+      FollowState,
+      'host' | 'port' | 'isBySentinel'
+    >)
   /** A leader has acted on this `replicaof` line of its configuration. */
   | { readonly kind: 'line'; readonly line: string }
   | (FollowStep & { readonly attempt: number });
@@ -164,11 +174,10 @@ function abortLoad(context: RunContext, head: string | undefined): void {
   } else dropCopy(context, head);
 }
 
-/** The position stays, so that a replica of the old source that was promoted can continue. */
 function follow(
   { keyspace }: RunContext,
   state: FollowState | null,
-  { host, port, isBySentinel }: FollowOperation & { kind: 'follow' },
+  { host, port, isBySentinel, skips }: FollowOperation & { kind: 'follow' },
 ): Reply {
   const refusal = entryExclusion(keyspace, 'following');
   if (refusal !== null) return refusal;
@@ -177,7 +186,7 @@ function follow(
     host,
     port,
     attempt: keyspace.index,
-    position: state?.position ?? null,
+    ...inheritedBy(state, skips === true),
     halt: null,
   };
   if (keyspace.level < FOURTH_LEVEL) {
@@ -187,7 +196,8 @@ function follow(
   }
   const head = state?.head && keyspace.slots?.state.self;
   // Repeating the command widens the copy of one group to all, and makes another group the head.
-  if (isSame && state.head === head && state.coverage?.scope !== 'group') return ALREADY;
+  const widens = state?.coverage?.scope === 'group' || state?.head !== head;
+  if (isSame && !widens && (skips !== true || skipsUnsupported(state))) return ALREADY;
   setFollowState(keyspace, {
     ...next,
     generation: (state?.generation ?? 0) + 1,
@@ -209,6 +219,7 @@ function promote(
   if (dropsEmptied === true) keyspace.deleteEmptiedHashes();
   setLoadState(keyspace, null);
   setFollowState(keyspace, null);
+  forgetSkipped(keyspace);
   adoptCopiedIndexes(keyspace);
   return OK;
 }
@@ -217,10 +228,11 @@ function promote(
 function step(
   context: RunContext,
   table: CommandTable,
-  { position, head }: FollowState,
+  state: FollowState,
   { operation, bytes, items }: FollowEntry,
 ): Partial<FollowState> | null {
   const { keyspace } = context;
+  const { position, head } = state;
   const load = loadState(keyspace);
   const hasFormer = keyspace.level >= FIFTH_LEVEL;
   switch (operation.kind) {
@@ -228,10 +240,16 @@ function step(
       if (operation.keeps === true) makeWay(context, true);
       else dropCopy(context, head);
       setLoadState(keyspace, { id: LOAD_ID, next: 0, founder: 0 });
+      forgetSkipped(keyspace);
       return {
         position: null,
         former: hasFormer ? operation.former : undefined,
+        skippedWrites: skipsUnsupported(state) ? 0 : undefined,
       };
+    case 'skipped':
+      if (load?.id !== LOAD_ID) return null;
+      storeSkipChanges(keyspace, operation.changes);
+      return {};
     case 'piece': {
       if (load?.next !== operation.number) return null;
       const piece = { version: operation.version, bytes };
@@ -245,14 +263,8 @@ function step(
       installStagedIndexes(keyspace, true);
       setLoadState(keyspace, null);
       return { position: operation.position, former: undefined };
-    case 'stream': {
-      if (position?.offset !== operation.from) return null;
-      const db = (head === undefined ? runWhole : runSourceItems)(context, items, position.db);
-      if (typeof db === 'string')
-        return { halt: db, position: null, ...(hasFormer && { former: position }) };
-      const { id, to: offset, cursor, time = position.time } = operation;
-      return { position: { id, offset, db, cursor, time } };
-    }
+    case 'stream':
+      return runStream(context, state, operation, items);
     case 'members':
       if (operation.alias !== undefined) setAlias(keyspace, operation.alias);
       return { members: operation.members, coverage: operation.coverage };
@@ -272,6 +284,24 @@ function step(
     default:
       return unreachable(operation);
   }
+}
+
+function runStream(
+  context: RunContext,
+  { position, head, skippedWrites = 0 }: FollowState,
+  operation: FollowStep & { kind: 'stream' },
+  items: readonly SourceItem[],
+): Partial<FollowState> | null {
+  const { keyspace } = context;
+  if (position?.offset !== operation.from) return null;
+  const db = (head === undefined ? runWhole : runSourceItems)(context, items, position.db);
+  if (typeof db === 'string')
+    return { halt: db, position: null, ...(keyspace.level >= FIFTH_LEVEL && { former: position }) };
+  const { id, to: offset, cursor, time = position.time, skips } = operation;
+  const next = { position: { id, offset, db, cursor, time } };
+  if (skips === undefined) return next;
+  storeSkipChanges(keyspace, skips.changes);
+  return { ...next, skippedWrites: skippedWrites + skips.writes };
 }
 
 /** The source may have renewed a key whose deadline in the file has passed. */

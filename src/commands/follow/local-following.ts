@@ -4,7 +4,12 @@ import type { ErrorReply, Reply } from '../../resp/reply.ts';
 export type OwnNode = 'leader' | 'other' | 'other-group';
 
 /** The source that REPLICAOF names; null: NO ONE. */
-export type NewSource = { readonly host: string; readonly port: number } | null;
+export type NewSource = {
+  readonly host: string;
+  readonly port: number;
+  /** With SKIP-UNSUPPORTED. */
+  readonly skips?: true;
+} | null;
 
 /** REPLICAOF inside a transaction, which is how Redis Sentinels send it. */
 export interface LocalFailover {

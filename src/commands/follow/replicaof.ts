@@ -1,4 +1,4 @@
-import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { FIFTH_LEVEL, FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
@@ -11,7 +11,7 @@ import type { NewSource } from './local-following.ts';
 const BAD_PORT = new ErrorReply('ERR Invalid master port');
 const BAD_HOST = new ErrorReply('ERR Invalid master host');
 const FORCE_IN_TRANSACTION = new ErrorReply(
-  'ERR Command not allowed inside a transaction. Send REPLICAOF NO ONE FORCE outside MULTI',
+  'ERR Command not allowed inside a transaction. Send REPLICAOF with FORCE or SKIP-UNSUPPORTED outside MULTI',
 );
 const OWN_NODE = new ErrorReply(
   'ERR that is a node of this cluster, and not its leader. To make it the leader, send FAILOVER TO host port to the leader',
@@ -24,15 +24,27 @@ const NEEDS_LEVEL_2 = new ErrorReply(
     'check raft.max-feature-level',
 );
 
+const SKIPPING_NEEDS_LEVEL_5 = new ErrorReply(
+  'ERR SKIP-UNSUPPORTED needs feature level 5. Upgrade all nodes, and check raft.max-feature-level',
+);
+
 function parseSource(args: Args): NewSource | ErrorReply {
   const stops = args.is(1, 'NO') && args.is(2, 'ONE');
-  const isForced = stops && args.count === 4 && args.is(3, 'FORCE');
-  if (args.count > 3 && !isForced) return SYNTAX_ERROR;
+  const hasOption = args.count === 4 && args.is(3, stops ? 'FORCE' : 'SKIP-UNSUPPORTED');
+  if (args.count > 3 && !hasOption) return SYNTAX_ERROR;
   if (stops) return null;
   const port = readNumber(args, 2);
   if (isError(port) || port < 1 || port > 65_535) return BAD_PORT;
   const host = args.string(1);
-  return /^[\w.:%-]{1,255}$/.test(host) ? { host, port } : BAD_HOST;
+  if (!/^[\w.:%-]{1,255}$/.test(host)) return BAD_HOST;
+  return hasOption ? { host, port, skips: true } : { host, port };
+}
+
+function levelRefusal({ node }: LocalContext, source: NewSource): ErrorReply | null {
+  const level = node.keyspace?.level ?? FIFTH_LEVEL;
+  if (source?.skips === true && level < FIFTH_LEVEL)
+    return node.admin.levelError(SKIPPING_NEEDS_LEVEL_5);
+  return level === FIRST_LEVEL ? node.admin.levelError(NEEDS_LEVEL_2) : null;
 }
 
 /** The reply if the source is a node of this cluster; otherwise null. */
@@ -56,7 +68,7 @@ function runReplicaOf(context: LocalContext, args: Args): Reply | Deferred {
   return (
     ownNodeReply(context, source) ??
     node.admin.stateError() ??
-    (node.keyspace?.level === FIRST_LEVEL ? node.admin.levelError(NEEDS_LEVEL_2) : null) ??
+    levelRefusal(context, source) ??
     context.internal(followArgs({ kind: 'follow', ...source }))
   );
 }
@@ -65,10 +77,11 @@ function runReplicaOf(context: LocalContext, args: Args): Reply | Deferred {
 export function runForAllGroups(context: LocalContext, args: Args): Reply | Postponed {
   const source = parseSource(args);
   if (isError(source)) return source;
-  const isForced = args.count === 4;
+  const isForced = source === null && args.count === 4;
   const { following } = context.node.replication;
   return (
     ownNodeReply(context, source) ??
+    levelRefusal(context, source) ??
     new Postponed((done) => following.changeAll(source, isForced, done))
   );
 }
@@ -101,7 +114,7 @@ export const replicaof: LocalCommand = {
   since: '5.0.0',
   summary: 'Makes the cluster a read-only copy of a Redis or Valkey server, or ends that.',
   complexity: 'O(1)',
-  syntax: '<host port | NO ONE [FORCE]>',
+  syntax: '<host port [SKIP-UNSUPPORTED] | NO ONE [FORCE]>',
   run: runReplicaOf,
   runQueued,
   cannotQueue,

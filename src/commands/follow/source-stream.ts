@@ -19,6 +19,7 @@ import {
 import type { LoadRequest } from '../scripting/function.ts';
 import { isAboutIndexes } from '../search/replication/changes.ts';
 import { sourceDefinition } from '../search/replication/from-source.ts';
+import { expectAbsent, isExpectAbsent } from './expect-absent.ts';
 import { flushSlots, isFlushOfSlots } from './flush-slots.ts';
 
 /** A command of a source's replication stream. `mark`: it only counts towards the offset. */
@@ -43,6 +44,7 @@ export function resolveForSource(
   args: Args,
 ): ReturnType<CommandTable['resolve']> {
   if (isAboutIndexes(args)) return table.admit(sourceDefinition);
+  if (isExpectAbsent(args)) return table.admit(expectAbsent);
   return isFlushOfSlots(args) ? table.admit(flushSlots) : table.resolve(args);
 }
 

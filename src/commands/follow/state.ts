@@ -33,6 +33,8 @@ export interface FollowState {
   readonly isBySentinel?: true | undefined;
   /** The position of a copy that is kept and cannot be continued: after a halt, or beside a load. */
   readonly former?: Position | undefined;
+  /** How many writes were skipped since the last full synchronization. Absent: none may be. */
+  readonly skippedWrites?: number | undefined;
 }
 
 /**
@@ -138,6 +140,23 @@ export function phaseOf(
   if (state.halt !== null) return 'halted';
   if (hasAnswered(keyspace, state)) return 'following';
   return keyspace.isImporting ? 'loading' : 'connecting';
+}
+
+export function skipsUnsupported(state: FollowState | null | undefined): boolean {
+  return state?.skippedWrites !== undefined;
+}
+
+/**
+ * What a new REPLICAOF keeps of the state before. The position stays, so that a replica of the old source
+ * that was promoted can continue. But without the option, a copy that may lack keys must not go on.
+ */
+export function inheritedBy(
+  state: FollowState | null | undefined,
+  skips: boolean,
+): Pick<FollowState, 'position' | 'skippedWrites'> {
+  const position = state?.position ?? null;
+  if (skips) return { position, skippedWrites: state?.skippedWrites ?? 0 };
+  return { position: skipsUnsupported(state) ? null : position };
 }
 
 export function sourceName({ host, port }: Pick<FollowState, 'host' | 'port'>): string {

@@ -75,6 +75,8 @@ function sourceFields(followed: ReplicationStatus | null): Fields {
     ['source_offset', followed.offset ?? -1],
     ...optional('source_cut_age_seconds', followed.cutAgeSeconds ?? null),
     ...optional('source_slots', followed.slots ?? null),
+    ...optional('source_skipped_keys', followed.skippedKeys ?? null),
+    ...optional('source_skipped_writes', followed.skippedWrites ?? null),
     ...optional('source_sync_full', link?.fullSyncs ?? null),
     ...optional('source_sync_partial_ok', link?.partialSyncs ?? null),
     ...optional('source_problem', problem === null ? null : printable(problem)),

@@ -98,7 +98,7 @@ export const FOLLOW_CHECK: Schema = object({
   state: nullable(
     object(
       { host: STRING, port: COUNT, attempt: COUNT, halt: nullable(STRING) },
-      { generation: COUNT, head: STRING, batch: STRING },
+      { generation: COUNT, skippedWrites: COUNT, head: STRING, batch: STRING },
     ),
   ),
 });

@@ -166,7 +166,7 @@ export const NODE_STATUS: Schema = object(
     replication: nullable(
       object(
         { ...REMOTE, problem: NOTE, link: nullable(SOURCE_LINK) },
-        { id: NOTE, slots: NOTE, ...figures('cutAgeSeconds') },
+        { id: NOTE, slots: NOTE, ...figures('cutAgeSeconds skippedKeys skippedWrites') },
       ),
     ),
     feed: FEED,

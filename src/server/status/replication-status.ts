@@ -1,3 +1,4 @@
+import { SkippedList } from '../../commands/follow/skipped.ts';
 import { followState, phaseOf } from '../../commands/follow/state.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { countSlots, formatRanges } from '../../slots/ranges.ts';
@@ -28,6 +29,8 @@ export function replicationStatus(source: StatusSource): ReplicationStatus | nul
     fullSyncs: following.count('full'),
     partialSyncs: following.count('partial'),
   };
+  const { skippedWrites = null } = followed;
+  const { size } = SkippedList.of(replica.keyspace);
   return {
     host,
     port,
@@ -36,6 +39,8 @@ export function replicationStatus(source: StatusSource): ReplicationStatus | nul
     offset: position?.offset ?? null,
     cutAgeSeconds: ageOf(source, position?.time ?? null),
     slots: coverage && countSlots(coverage.slots) < SLOTS ? formatRanges(coverage.slots) : null,
+    skippedKeys: skippedWrites === null && size === 0 ? null : size,
+    skippedWrites,
     problem: halt ?? (replica.isLeader && problem !== '' ? problem : null),
     link: replica.isLeader ? link : null,
   };

@@ -14,6 +14,7 @@ import { NOT_COMMITTED } from '../../errors.ts';
 import { LEADER_CHANGED, OwnProposal } from '../../groups/own-proposal.ts';
 import { FORCE_HINT, promoteAll } from './all-groups/roles.ts';
 import type { FollowHost } from './follow-host.ts';
+import { warningOfSkipped } from './skip-warning.ts';
 import type { SourceLink } from './source-link.ts';
 import { addressesOf, leaderNamedIn } from './stand-ins.ts';
 
@@ -191,11 +192,12 @@ export class CutOver {
     const how = { attempt: this.#state.attempt, isForced: false };
     // This comes first, because the entry can take effect without its reply.
     if (doubt !== null) logger.warning(`Promoting the copy of ${name}, unverified: ${doubt}`);
+    const done = warningOfSkipped(this.#host, this.#done);
     proposePromotion(this.#host, this.#replica, how, (reply) => {
-      if (isError(reply)) return this.#done(reply);
+      if (isError(reply)) return done(reply);
       const extent = doubt === null ? ', with all its writes' : '';
       logger.notice(`Stopped following ${name}${extent}: taking writes`);
-      this.#done(
+      done(
         doubt === null ? OK : new SimpleString(`OK unverified: stopped following ${name} ${doubt}`),
       );
     });

@@ -17,6 +17,7 @@ import { CutOver, proposePromotion } from './cut-over.ts';
 import type { FollowHost } from './follow-host.ts';
 import { sampleReply } from './overlap.ts';
 import { memberAt } from './own-nodes.ts';
+import { warningOfSkipped } from './skip-warning.ts';
 import { SourceLink } from './source-link.ts';
 import { addressesOf } from './stand-ins.ts';
 
@@ -126,7 +127,8 @@ export class Following implements LocalFollowing {
         `Forced to stop following ${sourceName(state)}: its writes may be missing`,
       );
       if (state.halt !== null) this.onKeepCopy(replica);
-      proposePromotion(this.#host, replica, { attempt: state.attempt, isForced }, done);
+      const how = { attempt: state.attempt, isForced };
+      proposePromotion(this.#host, replica, how, warningOfSkipped(this.#host, done));
     } else if (!isHead(replica, state)) cutOverAll(this.#host, done);
     else if (this.#cutOver?.isOver === false) done(BUSY);
     else {
@@ -137,7 +139,7 @@ export class Following implements LocalFollowing {
 
   changeAll(source: NewSource, isForced: boolean, done: Done): void {
     if (source !== null) followAll(this.#host, source, done);
-    else if (isForced) promoteAll(this.#host, { isForced }, done);
+    else if (isForced) promoteAll(this.#host, { isForced }, warningOfSkipped(this.#host, done));
     else cutOverAll(this.#host, done);
   }
 
@@ -153,11 +155,13 @@ export class Following implements LocalFollowing {
       done(NOT_THERE);
       return;
     }
-    proposePromotion(this.#host, replica, { attempt: state.attempt, isForced: false }, (reply) => {
+    // The source reads this reply, so only the log has the warning.
+    const answer = warningOfSkipped(this.#host, (reply) => {
       if (!isError(reply))
         logger.notice(`${sourceName(state)} has handed over, with all its writes`);
       done(isError(reply) ? reply : new SimpleString(`CONTINUE ${id}`));
     });
+    proposePromotion(this.#host, replica, { attempt: state.attempt, isForced: false }, answer);
   }
 
   #look(replica: Replica): void {

@@ -2,12 +2,13 @@ import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import { provesHistory, type Relation } from '../../../commands/feed/ancestry.ts';
 import type { Coverage } from '../../../commands/feed/local-replicas.ts';
 import type { FollowStep } from '../../../commands/follow/follow-entry.ts';
+import type { SkippedList } from '../../../commands/follow/skipped.ts';
 import { copiedFrom, type FollowState } from '../../../commands/follow/state.ts';
 import type { LoadSize } from '../../../commands/load/local-replication.ts';
-import { Import } from '../../../redis-files/import.ts';
+import { Import, type ImportSetup } from '../../../redis-files/import.ts';
 import { InputFile } from '../../../redis-files/input.ts';
 import type { Routing } from '../../../redis-files/pieces.ts';
-import { FileProblem } from '../../../redis-files/problem.ts';
+import { FileProblem, quoted } from '../../../redis-files/problem.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { holdersOf } from '../../groups/cross-group/plan.ts';
 import { coverageFor } from '../cluster/coverage.ts';
@@ -19,6 +20,7 @@ import { type Encounter, keptCopy, lossOf } from './loss.ts';
 import { type Overlap, sampleCopy } from './overlap.ts';
 
 const MAX_WARNINGS = 20;
+const SKIPPED_PER_STEP = 1000;
 
 export interface Proposed {
   readonly step: FollowStep;
@@ -36,6 +38,8 @@ export interface Received {
   readonly offset: number;
   readonly cursor: string | undefined;
   readonly routing: Routing;
+  /** Set if what balsa lacks is to be skipped: an empty list, to which that is added. */
+  readonly skipped: SkippedList | undefined;
   /** How the copy relates to it, and what a balsa has offered. */
   readonly relation: Relation | undefined;
   readonly offered: Coverage | undefined;
@@ -55,29 +59,14 @@ export interface Received {
  * first.
  */
 export function* fullSync(host: FollowHost, replica: Replica, told: Received): FullSync {
-  const { world, settings, logger, config } = host;
+  const { world, settings, logger } = host;
   const { keyspace } = replica;
   const received = { ...told, relation: relationTo(replica, told) };
   const { path, id, offset, cursor, routing, relation, state, mayKeep, admit } = received;
   const overlap = yield* sampleIfUnproven(host, replica, received);
   const file = new InputFile(world.files, path);
   try {
-    let warnings = 0;
-    const source = new Import([file], {
-      routing,
-      databases: keyspace.count,
-      level: keyspace.level,
-      now: -1,
-      scripts: world.scripts,
-      skipsUnsupported: false,
-      ignoresIndexes: !settings.replicaSearchIndexes,
-      dropsTornTail: false,
-      renames: config.renames,
-      sawKey: overlap === null ? undefined : (db, key) => overlap.found(db, key),
-      warn: (text) => {
-        if (++warnings <= MAX_WARNINGS) logger.warning(text);
-      },
-    });
+    const source = new Import([file], setupOf(host, keyspace, received, overlap));
     const steps = source.check();
     let checked = steps.next();
     for (; checked.done !== true; checked = steps.next()) yield null;
@@ -101,6 +90,7 @@ export function* fullSync(host: FollowHost, replica: Replica, told: Received): F
     yield {
       step: { kind: 'begin', ...(hasCopy && sizes.every(mayKeep) && { keeps: true, former }) },
     };
+    yield* skippedSteps(received);
     let pieces = 0;
     for (const { version, bytes, group } of source.pieces()) {
       yield { step: { kind: 'piece', number: pieces++, version }, bytes, group };
@@ -108,6 +98,44 @@ export function* fullSync(host: FollowHost, replica: Replica, told: Received): F
     yield { step: { kind: 'loaded', pieces, position: { id, offset, db: streamDb, cursor } } };
   } finally {
     file.close();
+  }
+}
+
+function setupOf(
+  { world, settings, logger, config }: FollowHost,
+  keyspace: Replica['keyspace'],
+  { routing, skipped }: Received,
+  overlap: Overlap | null,
+): ImportSetup {
+  let warnings = 0;
+  const warn = (text: string): void => {
+    if (++warnings <= MAX_WARNINGS) logger.warning(text);
+  };
+  return {
+    routing,
+    databases: keyspace.count,
+    level: keyspace.level,
+    now: -1,
+    scripts: world.scripts,
+    skipsUnsupported: skipped !== undefined,
+    skipOption: 'REPLICAOF host port SKIP-UNSUPPORTED',
+    onSkip: (one, what) => {
+      skipped?.apply({ kind: 'add', ...one });
+      warn(`Skipping ${quoted(one.name)} of the source, which balsa does not support: ${what}`);
+    },
+    ignoresIndexes: !settings.replicaSearchIndexes,
+    dropsTornTail: false,
+    renames: config.renames,
+    sawKey: overlap === null ? undefined : (db, key) => overlap.found(db, key),
+    warn,
+  };
+}
+
+function* skippedSteps({ skipped }: Received): Generator<Proposed, void> {
+  const all = skipped?.all() ?? [];
+  for (let at = 0; at < all.length; at += SKIPPED_PER_STEP) {
+    const some = all.slice(at, at + SKIPPED_PER_STEP);
+    yield { step: { kind: 'skipped', changes: some.map((one) => ({ kind: 'add', ...one })) } };
   }
 }
 

@@ -4,8 +4,14 @@ import type { Relation } from '../../../commands/feed/ancestry.ts';
 import type { Coverage, WantedScope } from '../../../commands/feed/local-replicas.ts';
 import type { FollowStep } from '../../../commands/follow/follow-entry.ts';
 import type { LocalFollowing } from '../../../commands/follow/local-following.ts';
+import { SkippedList } from '../../../commands/follow/skipped.ts';
 import type { SourceItem } from '../../../commands/follow/source-stream.ts';
-import { type FollowState, hasAnswered, sourceName } from '../../../commands/follow/state.ts';
+import {
+  type FollowState,
+  hasAnswered,
+  skipsUnsupported,
+  sourceName,
+} from '../../../commands/follow/state.ts';
 import {
   refusesLogin,
   SourceError,
@@ -36,6 +42,7 @@ import {
   refuseCycle,
   wantedScope,
 } from './scope.ts';
+import { skippedAt } from './skip-filter.ts';
 import { membersStep, silenceLimit, standIns } from './stand-ins.ts';
 import { OwnLog } from './step-sink.ts';
 import { StreamCutter } from './stream-cutter.ts';
@@ -92,6 +99,8 @@ export class SourceLink implements SourceEvents {
   #sync: FullSync | null = null;
   /** Null until the stream begins. */
   #cutter: StreamCutter | null = null;
+  /** What is skipped where the stream begins; undefined: nothing may be. */
+  #skipped: SkippedList | undefined;
   /** The source has a new id or a new address, which an entry must record. */
   #isRenamed = false;
   /** The source's nodes, if an entry must record them. */
@@ -222,6 +231,7 @@ export class SourceLink implements SourceEvents {
     const { position } = this.#state;
     this.#answered('partial', id, position?.offset ?? 0, cursor);
     this.#isRenamed = id !== position?.id || !this.#hadAnswered;
+    this.#skipped = skippedAt(this.#replica.keyspace, this.#state);
     this.#beginStream();
   }
 
@@ -251,7 +261,9 @@ export class SourceLink implements SourceEvents {
     const file = this.#file;
     if (file === null) throw this.space.fileRefusal();
     file.truncate(file.size - surplus);
+    if (skipsUnsupported(this.#state)) this.#skipped = SkippedList.empty(this.#replica.keyspace);
     const received: Received = {
+      skipped: this.#skipped,
       path: file.path,
       id: this.#id,
       offset: this.#start,
@@ -347,6 +359,7 @@ export class SourceLink implements SourceEvents {
         renames: this.#host.config.renames,
         settings: this.#host.settings,
         cursor: this.#cursor,
+        skipped: this.#skipped,
         takesAllSlots: this.#steps.sink instanceof AllLogs,
       },
       this.#replica.keyspace,
@@ -459,8 +472,8 @@ export class SourceLink implements SourceEvents {
       this.#steps.answered(cutter.answered);
       this.#isRenamed = false;
     }
-    if (cutter.obstacle !== null)
-      this.#append({ step: { kind: 'halt', why: cutter.obstacle, forgets: false } });
+    const { obstacle: why, needsFullSync: forgets } = cutter;
+    if (why !== null) this.#append({ step: { kind: 'halt', why, forgets } });
     return !this.#backlog.isEmpty;
   }
 

@@ -1,7 +1,9 @@
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import type { CommandTable } from '../../../commands/command-table.ts';
 import { idIn } from '../../../commands/feed/ancestry.ts';
+import type { SkippedList, Skips } from '../../../commands/follow/skipped.ts';
 import { readSourceItem, type SourceItem } from '../../../commands/follow/source-stream.ts';
+import { missingTypeWrittenBy } from '../../../commands/missing-types.ts';
 import type { Renames } from '../../../commands/policy/renames.ts';
 import { isAboutIndexes } from '../../../commands/search/replication/changes.ts';
 import { reachesForeignKey } from '../../../commands/slots/slot-of.ts';
@@ -9,10 +11,13 @@ import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { printable, quoted } from '../../../redis-files/problem.ts';
 import { cutIn, timeIn } from '../../../redis-files/source-protocol.ts';
 import { Args } from '../../../resp/args.ts';
-import { encodeArgs } from '../../../resp/command-encoder.ts';
+import { encodeArgs, encodeCommand } from '../../../resp/command-encoder.ts';
 import { CommandParser } from '../../../resp/command-parser.ts';
 import { DEFAULT_PARSER_LIMITS } from '../../../resp/parser-limits.ts';
 import { type ErrorReply, isError } from '../../../resp/reply.ts';
+import { SkipFilter } from './skip-filter.ts';
+
+const MARK: SourceItem = { kind: 'mark' };
 
 /** A transaction is one entry, which must fit a frame between nodes. */
 const MAX_TRANSACTION_BYTES: number = 1000 * 1000 * 1000;
@@ -27,6 +32,7 @@ export interface Batch {
   readonly time?: number;
   /** Set once the stream has told a new id. */
   readonly id?: string;
+  readonly skips?: Skips | undefined;
 }
 
 interface CutterHost {
@@ -37,6 +43,8 @@ interface CutterHost {
   readonly cursor?: string | undefined;
   /** The keys of other groups are passed on to those. */
   readonly takesAllSlots?: boolean;
+  /** Set if what balsa lacks is to be skipped: what was so far. The cutter changes this list. */
+  readonly skipped?: SkippedList | undefined;
 }
 
 /** Hears of each command that is accepted. */
@@ -46,6 +54,8 @@ type Seen = (item: SourceItem, args: Args) => void;
 export class StreamCutter {
   /** Why the stream cannot be followed beyond what {@link take} gives; null: it can. */
   obstacle: string | null = null;
+  /** No option gets past the obstacle, so only a full synchronization can. */
+  needsFullSync = false;
   /** The last request for a cut that the source has answered. */
   answered = 0;
   readonly #takesAllSlots: boolean;
@@ -59,6 +69,7 @@ export class StreamCutter {
   readonly #settings: CutterHost['settings'];
   readonly #keyspace: Keyspace;
   readonly #seen: Seen;
+  readonly #filter: SkipFilter | undefined;
   readonly #parser: CommandParser = new CommandParser(DEFAULT_PARSER_LIMITS);
   readonly #args: Args = new Args();
   /** Offsets: where the next batch begins, where it would end, and the end of all bytes. */
@@ -73,7 +84,7 @@ export class StreamCutter {
   #db: number;
 
   constructor(
-    { table, renames, settings, cursor, takesAllSlots = false }: CutterHost,
+    { table, renames, settings, cursor, takesAllSlots = false, skipped }: CutterHost,
     keyspace: Keyspace,
     offset: number,
     seen: Seen,
@@ -86,6 +97,7 @@ export class StreamCutter {
     this.#settings = settings;
     this.#keyspace = keyspace;
     this.#seen = seen;
+    this.#filter = skipped && new SkipFilter(skipped);
     this.#db = db;
     this.#from = offset;
     this.#to = offset;
@@ -120,6 +132,7 @@ export class StreamCutter {
       from: this.#from,
       to: this.#to,
       commands,
+      ...(this.#filter !== undefined && { skips: this.#filter.take() }),
       ...(this.#id !== null && { id: this.#id }),
       ...(this.#cursor !== undefined && { cursor: this.#cursor }),
       ...(this.#time !== null && this.#keyspace.level >= FOURTH_LEVEL && { time: this.#time }),
@@ -134,8 +147,20 @@ export class StreamCutter {
   #command(given: Args): string | null {
     const args = this.#renames.fromSource(given);
     const isIgnored = this.#settings?.replicaSearchIndexes === false && isAboutIndexes(args);
-    const item = isIgnored ? ({ kind: 'mark' } as const) : readSourceItem(this.#table, args);
-    if (isError(item)) return cannotRun(args, item);
+    const item = isIgnored ? MARK : readSourceItem(this.#table, args);
+    const verdict = this.#filter?.judge(args, item, this.#db);
+    if (verdict?.kind === 'halt') {
+      this.needsFullSync = true;
+      return verdict.why;
+    }
+    if (verdict?.kind === 'skip') {
+      for (const words of verdict.instead) this.#commands.push(encodeCommand(words));
+      return this.#accept(MARK, args);
+    }
+    return isError(item) ? cannotRun(args, item) : this.#accept(item, args);
+  }
+
+  #accept(item: SourceItem, args: Args): string | null {
     if (item.kind === 'select' && item.db >= this.#keyspace.count) {
       return `it uses database ${item.db}, which this cluster lacks`;
     }
@@ -158,6 +183,7 @@ export class StreamCutter {
     if (item.kind === 'mark') this.#id = idIn(args) ?? this.#id;
     this.#time = this.#toldTime;
     this.#complete = this.#commands.length;
+    this.#filter?.complete();
     this.#to = end;
     return null;
   }
@@ -174,8 +200,14 @@ export class StreamCutter {
 
 function cannotRun(args: Args, { text }: ErrorReply): string {
   const key = args.count > 1 ? ` on ${quoted(args.string(1))}` : '';
-  const remedy = isAboutIndexes(args)
-    ? 'To go on without its search indexes, set replica-search-indexes no and repeat REPLICAOF'
-    : 'To start over, delete such data at the source, then send REPLICAOF NO ONE FORCE and REPLICAOF';
-  return `balsa cannot run ${quoted(args.string(0))}${key} (${printable(text.slice(0, 200))}). ${remedy}`;
+  const what = `${quoted(args.string(0))}${key} (${printable(text.slice(0, 200))})`;
+  return `balsa cannot run ${what}. ${remedyFor(args)}`;
+}
+
+function remedyFor(args: Args): string {
+  if (isAboutIndexes(args))
+    return 'To go on without its search indexes, set replica-search-indexes no and repeat REPLICAOF';
+  if (missingTypeWrittenBy(args) !== null)
+    return 'To go on without the keys of that type, send REPLICAOF host port SKIP-UNSUPPORTED';
+  return 'To start over, delete such data at the source, then send REPLICAOF NO ONE FORCE and REPLICAOF';
 }

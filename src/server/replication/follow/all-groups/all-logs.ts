@@ -1,5 +1,6 @@
 import { assert } from '../../../../base/assert.ts';
 import { BATCH_FAILS } from '../../../../commands/follow/group-part.ts';
+import type { Skips } from '../../../../commands/follow/skipped.ts';
 import { readSourceItems } from '../../../../commands/follow/source-stream.ts';
 import { type FollowState, followState } from '../../../../commands/follow/state.ts';
 import type { Routing } from '../../../../redis-files/pieces.ts';
@@ -228,5 +229,15 @@ function batchOf(queue: readonly Proposed[], id: string): Batch {
   const named = new Set<string>();
   if (first?.kind !== 'stream' || last?.kind !== 'stream') return { id, steps, count, named };
   const bytes = Buffer.concat(steps.flatMap((one) => one.bytes ?? []));
-  return { id, steps: [{ step: { ...last, from: first.from }, bytes }], count, named };
+  const step = { ...last, from: first.from, skips: joinedSkips(steps) };
+  return { id, steps: [{ step, bytes }], count, named };
+}
+
+function joinedSkips(steps: readonly Proposed[]): Skips | undefined {
+  const all = steps.flatMap(({ step }) => (step.kind === 'stream' ? (step.skips ?? []) : []));
+  if (all.length === 0) return undefined;
+  return {
+    writes: all.reduce((sum, { writes }) => sum + writes, 0),
+    changes: all.flatMap(({ changes }) => changes),
+  };
 }

@@ -2,9 +2,9 @@
 import { outcomeOf } from '../../../../client/errors.ts';
 import { ALREADY, OUTDATED } from '../../../../commands/follow/follow-entry.ts';
 import { type GroupFacts, NEW_ATTEMPT } from '../../../../commands/follow/group-part.ts';
-import { sourceName } from '../../../../commands/follow/state.ts';
+import type { NewSource } from '../../../../commands/follow/local-following.ts';
+import { inheritedBy, skipsUnsupported, sourceName } from '../../../../commands/follow/state.ts';
 import { ErrorReply, isError, type Reply } from '../../../../resp/reply.ts';
-import type { Address } from '../../../../world/world.ts';
 import { NOTHING } from '../../../groups/cross-group/result.ts';
 import type { Done } from '../../../groups/host.ts';
 import type { FollowHost } from '../follow-host.ts';
@@ -20,8 +20,9 @@ export interface Promotion {
 }
 
 /** Makes all groups follow one source of any kind, in one transaction. */
-export function followAll(host: FollowHost, source: Address, done: Done): void {
+export function followAll(host: FollowHost, order: NonNullable<NewSource>, done: Done): void {
   const { crossGroup } = host.groups;
+  const { skips = false, ...source } = order;
   let isFollowed = false;
   const divide: Divide = (groups) => {
     const states = [...groups.values()].map(({ state }) => state);
@@ -30,12 +31,13 @@ export function followAll(host: FollowHost, source: Address, done: Done): void {
     const hasHead = isOnly || groups.has(common?.head ?? '');
     const runs = hasHead && states.every((state) => state?.halt === null);
     isFollowed = runs && common != null && sourceName(common) === sourceName(source);
+    isFollowed &&= !skips || skipsUnsupported(common);
     if (isFollowed) return NOTHING;
     const { self } = crossGroup.view.state;
     const state = {
       ...source,
       attempt: NEW_ATTEMPT,
-      position: common?.position ?? null,
+      ...inheritedBy(common, skips),
       halt: null,
       generation: 1 + Math.max(...states.map((one) => one?.generation ?? 0)),
       head: groups.has(self) ? self : [...groups.keys()][0],

@@ -1,0 +1,188 @@
+import type { CommandGroup } from '../../../commands/command.ts';
+import { EXPECT_ABSENT } from '../../../commands/follow/expect-absent.ts';
+import { type SkipChange, SkippedList, type Skips } from '../../../commands/follow/skipped.ts';
+import type { SourceItem } from '../../../commands/follow/source-stream.ts';
+import { type FollowState, followState, skipsUnsupported } from '../../../commands/follow/state.ts';
+import { missingTypeWrittenBy } from '../../../commands/missing-types.ts';
+import { type KeyInDb, keysOfCommand } from '../../../commands/slots/keys-of.ts';
+import type { Keyspace } from '../../../keyspace/keyspace.ts';
+import { quoted } from '../../../redis-files/problem.ts';
+import { SourceError } from '../../../redis-files/source-protocol.ts';
+import type { Args } from '../../../resp/args.ts';
+import { type ErrorReply, isError } from '../../../resp/reply.ts';
+
+/** What becomes of one command of the source. */
+export type Verdict =
+  | { readonly kind: 'keep' }
+  /** These commands run in its place. */
+  | { readonly kind: 'skip'; readonly instead: readonly (readonly string[])[] }
+  | { readonly kind: 'halt'; readonly why: string };
+
+type Run = SourceItem & { readonly kind: 'run' };
+
+const KEEP: Verdict = { kind: 'keep' };
+const REMEDY = 'REPLICAOF host port SKIP-UNSUPPORTED copies everything again';
+
+const DELETES = /^(del|unlink)$/;
+const CHANGES_DEADLINE = /^(p?expire(at)?|persist)$/;
+const CARRIES_VALUE = /^(rename|renamenx|copy|move)$/;
+/** With these options, SET and MSETEX depend on the value that they replace. */
+const NEEDS_OLD_VALUE = /^(xx|keepttl)$/i;
+
+/** The missing types on which the source runs the commands of a type that balsa has. */
+const SHARED_COMMANDS: ReadonlyMap<string, CommandGroup> = new Map([
+  ['bitmap', 'bitmap'],
+  ['expiring-set', 'set'],
+  ['bloomfltr', 'bf'],
+]);
+
+/** A private copy of the list, for a link that continues from `state`. Undefined: nothing may be skipped. */
+export function skippedAt(keyspace: Keyspace, state: FollowState): SkippedList | undefined {
+  if (!skipsUnsupported(state)) return undefined;
+  if (followState(keyspace)?.position?.offset !== state.position?.offset)
+    throw new SourceError('writes of the last link were applied while this one connected');
+  return SkippedList.of(keyspace).copy();
+}
+
+/**
+ * Takes the writes on keys of missing types out of a source's stream, and keeps the list of those keys.
+ * A write that would have to be skipped only in part halts following. So every key of the copy has the
+ * value that it has at the source, and every other key of the source is on the list.
+ */
+export class SkipFilter {
+  /** As of the last command that was judged, which is ahead of the dataset's list. */
+  readonly #list: SkippedList;
+  #ready = { writes: 0, changes: [] as SkipChange[] };
+  /** Of the command or transaction that is not complete. */
+  #open = { writes: 0, changes: [] as SkipChange[] };
+  readonly #skippedKeys: Map<string, string> = new Map();
+  readonly #writtenKeys: Map<string, string> = new Map();
+
+  constructor(list: SkippedList) {
+    this.#list = list;
+  }
+
+  /** `item` is what `args` parse to, and `db` is the selected database. */
+  judge(args: Args, item: SourceItem | ErrorReply, db: number): Verdict {
+    const type = missingTypeWrittenBy(args);
+    if (type !== null) return this.#skipMissing(args, { db, key: args.string(1) }, type);
+    if (isError(item)) return KEEP;
+    if (item.kind === 'run') return this.#judgeKnown(item, db);
+    return item.kind === 'exec' ? this.#judgeTransaction() : KEEP;
+  }
+
+  /** The commands so far are whole, and go into the next batch. */
+  complete(): void {
+    this.#ready.writes += this.#open.writes;
+    for (const change of this.#open.changes) this.#ready.changes.push(change);
+    this.#open = { writes: 0, changes: [] };
+    this.#skippedKeys.clear();
+    this.#writtenKeys.clear();
+  }
+
+  /** For the next batch; undefined: it has skipped nothing. */
+  take(): Skips | undefined {
+    const ready = this.#ready;
+    this.#ready = { writes: 0, changes: [] };
+    return ready.writes + ready.changes.length === 0 ? undefined : ready;
+  }
+
+  #skipMissing(args: Args, key: KeyInDb, type: string): Verdict {
+    this.#add(key, type);
+    // Only RESTORE can put such a value in place of an ordinary one.
+    const replaces = /^restore/i.test(args.string(0));
+    return this.#skip([key], replaces ? [['DEL', key.key]] : []);
+  }
+
+  #judgeKnown(item: Run, db: number): Verdict {
+    const { command, source } = item;
+    const { name } = command;
+    if (this.#list.size > 0) this.#followDatabases(name, source, db);
+    const keys = keysOfCommand(command, source, db);
+    const first = keys.find((key) => this.#typeOf(key) !== undefined);
+    if (first === undefined || DELETES.test(name)) return this.#keep(keys);
+    if (CARRIES_VALUE.test(name) && first === keys[0]) return this.#carry(item, keys, db);
+    const other = keys.find((key) => this.#typeOf(key) === undefined);
+    if (other !== undefined) return mixes(`the command ${name}`, first.key, other.key);
+    const isShared = SHARED_COMMANDS.get(this.#typeOf(first) ?? '') === command.group;
+    if (isShared || CHANGES_DEADLINE.test(name)) return this.#skip(keys);
+    const isSet = name === 'set' || name === 'msetex';
+    if (
+      isSet &&
+      source
+        .strings()
+        .slice(3)
+        .some((word) => NEEDS_OLD_VALUE.test(word))
+    )
+      return halt(`the command ${name} depends on the skipped key ${quoted(first.key)}`);
+    // The write has replaced the value, or the source has deleted it with its last element.
+    return this.#keep(keys);
+  }
+
+  #followDatabases(name: string, args: Args, db: number): void {
+    if (name === 'flushall') this.#change({ kind: 'flush' });
+    else if (name === 'flushdb') this.#change({ kind: 'flush', db });
+    else if (name === 'swapdb')
+      this.#change({ kind: 'swap', dbs: [Number(args.string(1)), Number(args.string(2))] });
+  }
+
+  /** A skipped value gets another name, which must not be that of a key in the copy. */
+  #carry({ command }: Run, keys: readonly KeyInDb[], db: number): Verdict {
+    const [from, to = from] = keys as [KeyInDb, KeyInDb?];
+    const type = this.#typeOf(from) ?? '';
+    if (command.name !== 'copy') this.#change({ kind: 'remove', db, name: from.key });
+    this.#add(to, type);
+    const problem = `the skipped key ${quoted(from.key)} replaces ${quoted(to.key)}. ${REMEDY}`;
+    const check = [EXPECT_ABSENT, to.key, problem];
+    const select = (index: number): string[] => ['SELECT', String(index)];
+    return this.#skip(keys, to.db === db ? [check] : [select(to.db), check, select(db)]);
+  }
+
+  #judgeTransaction(): Verdict {
+    const [skipped] = this.#skippedKeys.values();
+    if (skipped === undefined) return KEEP;
+    for (const [id, key] of this.#writtenKeys)
+      if (!this.#skippedKeys.has(id)) return mixes('a transaction or script', skipped, key);
+    return KEEP;
+  }
+
+  /** Those of the keys that are listed are gone at the source, or now have a type that balsa has. */
+  #keep(keys: readonly KeyInDb[]): Verdict {
+    for (const one of keys) {
+      if (this.#typeOf(one) === undefined) this.#writtenKeys.set(idOf(one), one.key);
+      else this.#change({ kind: 'remove', db: one.db, name: one.key });
+    }
+    return KEEP;
+  }
+
+  #skip(keys: readonly KeyInDb[], instead: readonly (readonly string[])[] = []): Verdict {
+    this.#open.writes++;
+    for (const one of keys) this.#skippedKeys.set(idOf(one), one.key);
+    return { kind: 'skip', instead };
+  }
+
+  #typeOf({ db, key }: KeyInDb): string | undefined {
+    return this.#list.typeOf(db, key);
+  }
+
+  #add(one: KeyInDb, type: string): void {
+    if (this.#typeOf(one) !== type) this.#change({ kind: 'add', db: one.db, name: one.key, type });
+  }
+
+  #change(change: SkipChange): void {
+    this.#list.apply(change);
+    this.#open.changes.push(change);
+  }
+}
+
+function idOf({ db, key }: KeyInDb): string {
+  return `${db} ${key}`;
+}
+
+function mixes(what: string, skipped: string, other: string): Verdict {
+  return halt(`${what} mixes the skipped key ${quoted(skipped)} with ${quoted(other)}`);
+}
+
+function halt(why: string): Verdict {
+  return { kind: 'halt', why: `${why}. Avoid that at the source; ${REMEDY}` };
+}
