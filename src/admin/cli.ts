@@ -4,6 +4,7 @@ import { backup } from './backup.ts';
 import { BACKUP_VERSION } from './backup-format.ts';
 import { clusterCommand } from './cluster/cluster.ts';
 import { PASSWORD_VARIABLE } from './login.ts';
+import { checkCommand } from './migrate/check.ts';
 import { compareCommand } from './migrate/compare.ts';
 import { exportCommand } from './migrate/export.ts';
 import { followCommand } from './migrate/follow.ts';
@@ -24,6 +25,7 @@ import { verify } from './verify.ts';
 
 const COMMANDS: readonly AdminCommand[] = [
   backup,
+  checkCommand,
   clusterCommand,
   compareCommand,
   exportCommand,
@@ -43,6 +45,7 @@ const HELP = `balsa-admin ${VERSION}: manage balsa clusters and their data
   balsa-admin recover --from DIR --dir NEW   create one from a stopped node, after losing the majority
   balsa-admin verify --dir DIR               check the files of a stopped node
   balsa-admin verify FILE                    check a backup
+  balsa-admin check --from HOST:PORT         say what a migration from Redis or Valkey would leave behind
   balsa-admin import --to HOST:PORT FILE     load an RDB or append-only file of Redis or Valkey
   balsa-admin export --from HOST:PORT FILE   write an RDB file for Redis or Valkey
   balsa-admin follow --from HOST:PORT        print a server's writes, or archive them

@@ -8,7 +8,7 @@ import { readOptions } from '../options.ts';
 import { countText } from '../sizes.ts';
 import { type AdminCommand, type AdminTools, DONE, FAILED, UsageError } from '../tools.ts';
 import { indexDifferences } from './index-comparison.ts';
-import { KeyComparison } from './key-comparison.ts';
+import { isLeftBehind, KeyComparison } from './key-comparison.ts';
 import { Meter } from './meter.ts';
 import { Side } from './side.ts';
 
@@ -74,6 +74,8 @@ class Comparison {
   readonly #suspects: Map<string, string> = new Map();
   #keys = 0;
   #differences = 0;
+  /** Keys of types that balsa lacks. All are listed, and they take no other difference's place. */
+  #leftBehind = 0;
 
   constructor(tools: AdminTools, source: Side, target: Side) {
     this.#tools = tools;
@@ -92,12 +94,16 @@ class Comparison {
     await Promise.all(sides.map((side) => side.select(0)));
     await this.#definitions();
     const count = this.#differences;
-    const found = count === 0 ? 'no difference' : countText(count, 'difference');
+    const [left, other] =
+      this.#leftBehind === 0
+        ? ['', 'difference']
+        : [`${this.#leftBehind} missing because balsa lacks their type, `, 'other difference'];
+    const found = count === 0 ? `no ${other}` : countText(count, other);
     const listed = count > MAX_LISTED ? ` (the first ${MAX_LISTED} are listed)` : '';
     this.#meter.finish(
-      `${countText(this.#keys, 'key')} compared, ${found}${listed}, ${this.#meter.elapsed}`,
+      `${countText(this.#keys, 'key')} compared, ${left}${found}${listed}, ${this.#meter.elapsed}`,
     );
-    return count === 0 ? DONE : FAILED;
+    return count + this.#leftBehind === 0 ? DONE : FAILED;
   }
 
   async #database(db: number): Promise<void> {
@@ -138,7 +144,7 @@ class Comparison {
         await this.#compare(keys.slice(i, i + BATCH_KEYS));
     }
     for (const [key, finding] of this.#suspects)
-      this.#report(`db ${db}, key ${quoted(key)}: ${finding}`);
+      this.#report(`db ${db}, key ${quoted(key)}: ${finding}`, isLeftBehind(finding));
     this.#suspects.clear();
   }
 
@@ -187,8 +193,9 @@ class Comparison {
     return lines;
   }
 
-  #report(text: string): void {
-    if (++this.#differences > MAX_LISTED) return;
+  #report(text: string, isOfMissingType = false): void {
+    if (isOfMissingType) this.#leftBehind++;
+    else if (++this.#differences > MAX_LISTED) return;
     this.#tools.progress('');
     this.#tools.out(text);
   }

@@ -11,7 +11,7 @@ import {
   REGISTERS,
 } from '../../keyspace/string/hyperloglog-format.ts';
 import { RawString } from '../../keyspace/string/raw-string.ts';
-import { quoted } from '../../redis-files/problem.ts';
+import { printable, quoted } from '../../redis-files/problem.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { fieldsOf, listOf, textOf } from '../connection.ts';
 import type { Side } from './side.ts';
@@ -21,6 +21,13 @@ const PAGE = 1000;
 const STRING_PAGE: number = 256 * 1024;
 /** Before Redis 7.0 only the remaining time can be asked, at two different moments. */
 const TTL_TOLERANCE_MS = 5000;
+
+const LACKS_TYPE = 'balsa lacks the type';
+
+/** Whether a finding is about a key that a migration has to leave behind. */
+export function isLeftBehind(finding: string): boolean {
+  return finding.startsWith('missing on ') && finding.includes(LACKS_TYPE);
+}
 
 /** What differs, or null. */
 type Finding = Promise<string | null>;
@@ -41,6 +48,8 @@ export class KeyComparison {
     const key = this.#key;
     const [type, other] = await Promise.all([this.#a.typeOf(key), this.#b.typeOf(key)]);
     if (type === 'none' && other === 'none') return null;
+    if (other === 'none' && !Object.hasOwn(KeyComparison.#BY_TYPE, type))
+      return `missing on ${this.#b.name}: ${LACKS_TYPE} ${printable(type)}`;
     if (type === 'none' || other === 'none')
       return `missing on ${type === 'none' ? this.#a.name : this.#b.name}`;
     if (type !== other) return `a ${type} and a ${other}`;
