@@ -1,4 +1,5 @@
 /** A group follows a server under load, and takes over from it. The source is a balsa or a Redis. */
+import { FIFTH_LEVEL } from '../../../../src/base/feature-level.ts';
 import type { Prng } from '../../../../src/base/prng.ts';
 import { followState } from '../../../../src/commands/follow/state.ts';
 import { feedValue, Mixer } from '../../../../src/keyspace/digest.ts';
@@ -87,17 +88,19 @@ async function cutOver(run: Run, group: Group, source: Node, prefix: string): Pr
 }
 
 async function followRedis(run: Run, random: Prng, group: Group, tag: string): Promise<void> {
-  const follower = new Follower(run, random, group, tag);
+  const skips = random.chance(0.5) && group.leader?.replica?.keyspace.level >= FIFTH_LEVEL;
+  const follower = new Follower(run, random, group, tag, skips);
   const { source } = follower;
   const { host } = source.address();
   run.tasks.spawn(() => source.work(random));
-  const asked = group.leader && (await run.ask(group.leader, 'REPLICAOF', host, '6379'));
+  const order = ['REPLICAOF', host, '6379', ...(skips ? ['SKIP-UNSUPPORTED'] : [])];
+  const asked = group.leader && (await run.ask(group.leader, ...order));
   await run.hold(1000 + random.below(6000));
   source.rest();
   const { leader } = group;
   if (asked?.error !== '' || !follows(leader, host)) return;
   const { value, start } = await run.ask(leader, 'REPLICAOF', 'NO', 'ONE');
-  if (value === 'OK') follower.judgePromotion(start);
+  if (/^OK($| incomplete)/.test(String(value))) follower.judgePromotion(start);
 }
 
 export const follow: Feature = {

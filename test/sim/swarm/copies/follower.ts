@@ -2,6 +2,7 @@ import type { Prng } from '../../../../src/base/prng.ts';
 import type { Group } from '../fleet.ts';
 import type { Run } from '../run.ts';
 import { type Contents, DATABASE } from './contents.ts';
+import { MissingKeys } from './missing-keys.ts';
 import { holds, judgeComplete, judgeState } from './oracle.ts';
 import { RedisSource } from './redis-source.ts';
 import type { Copy, Write } from './source.ts';
@@ -18,6 +19,7 @@ export class Follower implements Copy {
   readonly source: RedisSource;
   readonly #group: Group;
   readonly #watch: Watch;
+  readonly #missing: MissingKeys | null;
   /** What the group had when it last followed this source. */
   #contents: Contents | null = null;
 
@@ -30,10 +32,12 @@ export class Follower implements Copy {
     state.watch = new Watch(run, look, OWN_DATABASE);
   }
 
-  /** The source has only keys with this tag. */
-  constructor(run: Run, random: Prng, group: Group, tag: string) {
+  /** The source has only keys with this tag. With `skips`, some are of a type that balsa lacks. */
+  constructor(run: Run, random: Prng, group: Group, tag: string, skips = false) {
+    const missing = skips ? new MissingKeys(random, tag) : null;
+    this.#missing = missing;
     const { watch, all } = run.state(newFollowers);
-    this.source = new RedisSource(run, random, { db: OWN_DATABASE, tags: [tag] });
+    this.source = new RedisSource(run, random, { db: OWN_DATABASE, tags: [tag], missing });
     this.source.copies.push(this);
     this.#group = group;
     this.#watch = watch;
@@ -63,7 +67,11 @@ export class Follower implements Copy {
 
   #look(): void {
     if (!this.isFollowing) return;
-    const { contents } = this.#watch.of(this.#group);
+    const { contents, follows, skipped } = this.#watch.of(this.#group);
+    const expected = this.#missing?.namesAt(follows.position.offset) ?? '';
+    if (skipped !== '') this.source.run.count('lists of skipped keys compared');
+    if (skipped !== expected)
+      this.source.run.fail('history', `${NAME} has skipped "${skipped}", and not "${expected}"`);
     if (contents === this.#contents) return;
     this.#contents = contents;
     judgeState(this.source, NAME, contents);

@@ -10,6 +10,7 @@ import type { Words } from '../connection.ts';
 import { TAGS } from '../keys.ts';
 import type { Run } from '../run.ts';
 import { DATABASE, idsIn, readContents } from './contents.ts';
+import type { MissingKeys } from './missing-keys.ts';
 import { judgeCount } from './oracle.ts';
 import { Source, type Write } from './source.ts';
 import { expiringFields, Workload } from './workload.ts';
@@ -31,6 +32,7 @@ export class RedisSource extends Source {
   readonly #server: FakeSource;
   readonly #workload: Workload;
   readonly #db: number;
+  readonly #missing: MissingKeys | null;
   readonly #select: Words;
   #data: Dataset;
   /** The writes of its present history that no replica has acknowledged, with the offsets behind them. */
@@ -38,8 +40,9 @@ export class RedisSource extends Source {
   #restarts = 0;
   #writesFrom = 0;
 
-  constructor(run: Run, random: Prng, { db = DATABASE, tags = TAGS } = {}) {
+  constructor(run: Run, random: Prng, { db = DATABASE, tags = TAGS, missing = null } = {}) {
     super(run);
+    this.#missing = missing;
     this.#db = db;
     this.#select = ['SELECT', `${db}`];
     this.#data = new Dataset([this.#select]);
@@ -48,8 +51,10 @@ export class RedisSource extends Source {
     this.#server = new FakeSource(run.simulation, name);
     this.#server.id = sha1(name);
     this.#server.isDiskless = random.chance(0.7);
-    this.#server.forks = () =>
-      Object.assign(this.#server, { file: this.#data.rdb(), fileOffset: this.#server.offset });
+    this.#server.forks = () => {
+      const file = missing?.addTo(this.#data.rdb(), db) ?? this.#data.rdb();
+      Object.assign(this.#server, { file, fileOffset: this.#server.offset });
+    };
     this.#workload = new Workload(random, tags);
     this.#workload.clock = () => this.#wall;
     this.#record();
@@ -132,6 +137,9 @@ export class RedisSource extends Source {
     write.acknowledgedAt = this.run.now;
     this.#unconfirmed.push({ write, offset: this.#server.offset });
     this.run.count('writes for copies');
+    if (this.#missing === null) return;
+    this.#server.write(...this.#missing.write());
+    this.#missing.record(this.#server.offset);
   }
 
   #expire(): void {

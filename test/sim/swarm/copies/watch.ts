@@ -1,3 +1,4 @@
+import { SkippedList } from '../../../../src/commands/follow/skipped.ts';
 import { type FollowState, followState, phaseOf } from '../../../../src/commands/follow/state.ts';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
 import type { Group } from '../fleet.ts';
@@ -12,6 +13,8 @@ export interface View {
   readonly isLocked: boolean;
   readonly isLoading: boolean;
   readonly follows: FollowState | null;
+  /** The names that following has skipped, sorted. */
+  readonly skipped: string;
   /** As `source_state` in INFO. Null: it follows nothing. */
   readonly phase: string | null;
 }
@@ -83,6 +86,11 @@ function viewOf(keyspace: Keyspace, db?: number): View {
     isLocked: keyspace.crossGroup.ledger.hasLocks,
     isLoading: keyspace.isImporting,
     follows,
+    skipped: SkippedList.of(keyspace)
+      .all()
+      .map(({ name }) => name)
+      .sort()
+      .join(' '),
     phase: follows && phaseOf(keyspace, follows),
   };
 }
