@@ -14,6 +14,7 @@ import {
 } from '../base/ids.ts';
 import { refusalOf } from '../budget/budget.ts';
 import { runAs } from '../commands/acl/internal-users.ts';
+import { keepRights } from '../commands/acl/kept-rights.ts';
 import { ApplyContext } from '../commands/apply-context.ts';
 import type { DataCommand, LocalCommand, Stopwatch } from '../commands/command.ts';
 import type { CommandTable } from '../commands/command-table.ts';
@@ -332,6 +333,7 @@ export class Applier {
       this.#keyspace.raiseLevel(unpackLevel(body));
       this.#feed.renew(unpackNonce(body));
       sendEarlierIndexes(this.#keyspace, before);
+      keepRights(this.#keyspace, before, this.#table);
     } else if (kind === ENTRY_UNBLOCK) {
       const { id, how } = unpackUnblock(body);
       this.#waits.unblock(id, how);

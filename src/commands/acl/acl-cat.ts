@@ -1,3 +1,4 @@
+import type { FeatureLevel } from '../../base/feature-level.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import { aclCategories } from '../categories.ts';
 import type { Command, CommandFlag, CommandLookup, LocalCommand } from '../command.ts';
@@ -42,7 +43,7 @@ export const aclCat: LocalCommand = {
   summary: 'Lists the categories of commands, or the commands of one.',
   complexity: 'O(N) with N commands',
   syntax: '[category]',
-  run({ table }, args) {
+  run({ table, node }, args) {
     if (args.count > 3) {
       const name = args.string(1);
       return new ErrorReply(
@@ -54,14 +55,14 @@ export const aclCat: LocalCommand = {
     if (!CATEGORIES.includes(category)) {
       return new ErrorReply(`ERR Unknown category '${args.string(2)}'`);
     }
-    return commandsIn(table, category);
+    return commandsIn(table, category, node.users.keyspace.level);
   },
 };
 
-function commandsIn(table: CommandLookup, category: string): Reply {
+function commandsIn(table: CommandLookup, category: string, level: FeatureLevel): Reply {
   const names: string[] = [];
   const add = (command: Command): void => {
-    if (aclCategories(command).includes(category)) names.push(command.name);
+    if (aclCategories(command, level).includes(category)) names.push(command.name);
     if (command.kind === 'container') command.subcommands.forEach(add);
   };
   table.list().forEach(add);

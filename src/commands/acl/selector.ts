@@ -1,7 +1,7 @@
-import { SECOND_LEVEL } from '../../base/feature-level.ts';
+import { type FeatureLevel, NEWEST_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import { Budget, DEFAULT_ENTRY_BYTES, Overspent } from '../../budget/budget.ts';
 import type { Args } from '../../resp/args.ts';
-import { aclCategories } from '../categories.ts';
+import { aclCategories, LISTED_CATEGORIES } from '../categories.ts';
 import type { Command, CommandLookup, KeySpec, PrefixUse } from '../command.ts';
 import { isAbove } from '../command-table.ts';
 import { Glob } from '../glob.ts';
@@ -65,6 +65,37 @@ export class Selector {
   #hasAllKeys = false;
   #channels: string[] = [];
   #hasAllChannels = false;
+  /** It decides which commands a category has. */
+  readonly #level: FeatureLevel;
+
+  constructor(level: FeatureLevel = NEWEST_LEVEL) {
+    this.#level = level;
+  }
+
+  /** What must follow these rules so that they allow what they did at an earlier level. */
+  static rulesToKeep(
+    rules: readonly string[],
+    level: FeatureLevel,
+    table: CommandLookup,
+  ): string[] {
+    const selectors = [new Selector(level), new Selector()];
+    for (const selector of selectors) for (const rule of rules) selector.apply(rule, table);
+    return table
+      .list()
+      .filter((command) => !isAbove(command, level))
+      .flatMap((command) => (command.kind === 'container' ? command.subcommands : [command]))
+      .filter(({ name }) => LISTED_CATEGORIES.has(name))
+      .flatMap(({ name }) => {
+        const [old = [], present = []] = selectors.map((one) => one.#rulesFor(name));
+        return old.join() === present.join() ? [] : old;
+      });
+  }
+
+  #rulesFor(name: string): string[] {
+    if (this.#commands.has(name)) return [`+${name}`];
+    const limited = [...this.#firstArguments].filter((one) => one.startsWith(`${name}|`));
+    return [`-${name}`, ...limited.map((one) => `+${one}`)];
+  }
 
   get isUnlimited(): boolean {
     const hasAllCommands = this.#hasAllCommands && this.#rules.length === 0;
@@ -161,13 +192,15 @@ export class Selector {
   #change(what: string, isAllowed: boolean, table: CommandLookup): string | null {
     const name = what.toLowerCase();
     if (name.startsWith('@')) {
-      const found = everyCommand(table).filter((one) => aclCategories(one).includes(name.slice(1)));
+      const found = everyCommand(table).filter((one) =>
+        aclCategories(one, this.#level).includes(name.slice(1)),
+      );
       if (found.length === 0 && !isForeignName(name)) return UNKNOWN_COMMAND;
       for (const command of found) this.#set(command, isAllowed);
       this.#note(name, isAllowed);
       return null;
     }
-    // Parsed users are cached, so a rule must mean the same at every feature level.
+    // A command's name means the same at every feature level.
     const command = table.get(name) ?? everyCommand(table).find((one) => one.name === name);
     if (command !== undefined) {
       this.#set(command, isAllowed);

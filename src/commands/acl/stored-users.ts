@@ -1,4 +1,4 @@
-import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { type FeatureLevel, FIRST_LEVEL } from '../../base/feature-level.ts';
 import { Keyspace } from '../../keyspace/keyspace.ts';
 import { RawString } from '../../keyspace/string/raw-string.ts';
 import { storedText } from '../../keyspace/string/stored-text.ts';
@@ -19,7 +19,7 @@ const PREFIX = 'user:';
 /** The same for what `user-sources.ts` remembers. */
 export const SOURCE_PREFIX = 'user-source:';
 
-/** Users by their rules, because each script of a user asks for its rights. */
+/** Users by the feature level and their rules, because each script of a user asks for its rights. */
 const known: Map<string, User> = new Map();
 const MAX_KNOWN = 100_000;
 const MAX_CHANGED_USERS = 1024;
@@ -62,21 +62,28 @@ export function effectiveRules(
 export function findUser(keyspace: Keyspace, name: string, table: CommandLookup): User | undefined {
   const rules = effectiveRules(keyspace, name, table);
   if (rules === undefined) return undefined;
-  const user = userOf(rules, table);
+  const { level } = keyspace;
+  const user = userOf(rules, table, level);
   if (user.roles.size === 0) return user;
   const lent = [...user.roles].flatMap((role) => effectiveRules(keyspace, role, table) ?? []);
   // No rule has a line break, so other rules make another text.
-  const all = [rules, ...lent].join('\n');
-  return known.get(all) ?? remember(all, withRoles(rules, lent, table));
+  const all = [level, rules, ...lent].join('\n');
+  return known.get(all) ?? remember(all, withRoles(rules, lent, table, level));
 }
 
-function userOf(rules: string, table: CommandLookup): User {
-  return known.get(rules) ?? remember(rules, User.of(splitRules(rules), table));
+function userOf(rules: string, table: CommandLookup, level: FeatureLevel): User {
+  const key = `${level}\n${rules}`;
+  return known.get(key) ?? remember(key, User.of(splitRules(rules), table, level));
 }
 
-function withRoles(rules: string, lent: readonly string[], table: CommandLookup): User {
-  const user = User.of(splitRules(rules), table);
-  user.lend(lent.map((role) => userOf(role, table)));
+function withRoles(
+  rules: string,
+  lent: readonly string[],
+  table: CommandLookup,
+  level: FeatureLevel,
+): User {
+  const user = User.of(splitRules(rules), table, level);
+  user.lend(lent.map((role) => userOf(role, table, level)));
   return user;
 }
 
@@ -116,6 +123,12 @@ export function keepUser(keyspace: Keyspace, name: string, user: User): void {
   noteUserChange(keyspace, name);
 }
 
+/** Rewrites a user without telling the other groups. */
+export function keepRules(keyspace: Keyspace, name: string, rules: string): void {
+  keepText(keyspace, PREFIX + name, rules, 0);
+  noteUserChange(keyspace, name);
+}
+
 /** False: there is none. */
 export function dropUser(keyspace: Keyspace, name: string): boolean {
   if (!keyspace.programs.has(PREFIX + name)) return false;
@@ -137,7 +150,7 @@ export function dropRoles(
 ): void {
   const rolesOf = (name: string): readonly string[] => {
     const rules = effectiveRules(keyspace, name, table) ?? '';
-    return rules.includes(' role:') ? [...userOf(rules, table).roles] : [];
+    return rules.includes(' role:') ? [...userOf(rules, table, keyspace.level).roles] : [];
   };
   for (const name of holdersOf(keyspace, names, { names: () => userNames(keyspace), rolesOf })) {
     const user = User.of(splitRules(effectiveRules(keyspace, name, table) ?? ''), table);

@@ -1,3 +1,4 @@
+import { type FeatureLevel, NEWEST_LEVEL } from '../../base/feature-level.ts';
 import type { Args } from '../../resp/args.ts';
 import type { Command, CommandLookup, PrefixUse } from '../command.ts';
 import { type Denial, Selector, SPACE, SYNTAX } from './selector.ts';
@@ -19,14 +20,20 @@ export class User {
   #skipsPayloadChecks = false;
   #isFromDirectory = false;
   readonly #passwords: Set<string> = new Set();
-  #selectors: [root: Selector, ...others: Selector[]] = [new Selector()];
+  #selectors: [root: Selector, ...others: Selector[]];
   readonly #roles: Set<string> = new Set();
   /** Its own selectors and those of its roles; null: nobody has looked the roles up. */
   #all: readonly Selector[] | null = null;
+  readonly #level: FeatureLevel;
+
+  constructor(level: FeatureLevel = NEWEST_LEVEL) {
+    this.#level = level;
+    this.#selectors = [new Selector(level)];
+  }
 
   /** A user with these rules, which were accepted before. */
-  static of(rules: readonly string[], table: CommandLookup): User {
-    const user = new User();
+  static of(rules: readonly string[], table: CommandLookup, level?: FeatureLevel): User {
+    const user = new User(level);
     for (const rule of rules) user.apply(rule, table);
     return user;
   }
@@ -101,7 +108,7 @@ export class User {
     this.#skipsPayloadChecks = false;
     this.#isFromDirectory = false;
     this.#passwords.clear();
-    this.#selectors = [new Selector()];
+    this.#selectors = [new Selector(this.#level)];
     this.#roles.clear();
   }
 
@@ -124,7 +131,7 @@ export class User {
 
   #addSelector(rule: string, table: CommandLookup): string | null {
     if (!/^\([^()]*\)$/.test(rule)) return SYNTAX;
-    const selector = new Selector();
+    const selector = new Selector(this.#level);
     for (const part of rule.slice(1, -1).split(' ')) {
       if (part === '') continue;
       const problem = selector.apply(part, table);

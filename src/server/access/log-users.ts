@@ -2,6 +2,7 @@ import { payloadStart, recordKind } from '../../../raftlog/index.ts';
 import { Prng } from '../../base/prng.ts';
 import { localBudget } from '../../budget/budget.ts';
 import { USER_COMMAND } from '../../commands/acl/internal-users.ts';
+import { keepRights } from '../../commands/acl/kept-rights.ts';
 import { copyUsers } from '../../commands/acl/stored-users.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { DEFINITIONS, mergeUsers } from '../../commands/definitions/merge.ts';
@@ -64,8 +65,11 @@ export class LogUsers {
     const [keyspace, args] = [this.#copy, this.#args];
     const kind = recordKind(buffer, start);
     const payload = payloadStart(start);
-    if (kind === ENTRY_LEVEL)
+    if (kind === ENTRY_LEVEL) {
+      const before = keyspace.level;
       keyspace.raiseLevel(unpackLevel(buffer.subarray(payload + TIME_BYTES, end)));
+      keepRights(keyspace, before, this.#table);
+    }
     if (kind !== ENTRY_COMMAND) return;
     if (parseCommand(buffer, this.#header.read(buffer, payload), end, args) !== end) return;
     const command = this.#table.resolveInternal(args);
