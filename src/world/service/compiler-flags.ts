@@ -24,6 +24,10 @@ const DEEP_INLINING = 3000;
 /** A cold server can afford this much. The busiest code keeps the depth that it first gets. */
 const MODERATE_INLINING = 1700;
 
+/** V8's defaults for `alwaysInlined` and `calls`. */
+const USUALLY_INLINED: number = NODE_VERSION >= 26 ? 30 : 27;
+const USUAL_CALLS: number = NODE_VERSION >= 26 ? 16_000 : 10_000;
+
 /** V8's defaults. Cached code is made with them. */
 export const USUAL_FLAGS: CompilerFlags = { inlining: 920, budget: 67_584, checks: 3, small: 81 };
 /**
@@ -49,9 +53,9 @@ export const WARM_FLAGS: CompilerFlags = {
 };
 
 export function setCompilerFlags(flags: CompilerFlags): void {
-  const { inlining, budget, checks, small, bytesPerCheck = 150, calls = 3000 } = flags;
+  const { inlining, budget, checks, small, bytesPerCheck = 150, calls = USUAL_CALLS } = flags;
   setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${inlining}`);
-  setFlagsFromString(`--max-inlined-bytecode-size-small=${flags.alwaysInlined ?? 27}`);
+  setFlagsFromString(`--max-inlined-bytecode-size-small=${flags.alwaysInlined ?? USUALLY_INLINED}`);
   if (NODE_VERSION >= 24) setFlagsFromString(`--invocation-count-for-turbofan=${calls}`);
   if (NODE_VERSION !== 20) return;
   setFlagsFromString(`--interrupt-budget=${budget}`);
