@@ -170,12 +170,12 @@ function changed(parameter: Parameter): string {
 function refusedSection(): string {
   const refused = PARAMETERS.filter((p) => p.only !== undefined);
   const lines = refused.map((p) => {
-    const allowed = defaultReading(p).text || '""';
+    const allowed = [defaultReading(p).text || '""', ...(p.only?.also ?? [])].join('`, `');
     return `| ${names(p)} | \`${allowed}\` | ${p.only?.reason} |\n`;
   });
   const text =
-    'balsa does not start with any other value for these, and `CONFIG SET` refuses it.\n\n';
-  return `## Refused\n\n${text}| Name | Only value | Why |\n|---|---|---|\n${lines.join('')}`;
+    'balsa does not start with any other value for these, and `CONFIG SET` refuses it. If an earlier release accepted the value, a node that has data starts, with a warning.\n\n';
+  return `## Refused\n\n${text}| Name | Accepted | Why |\n|---|---|---|\n${lines.join('')}`;
 }
 
 function names(parameter: Parameter): string {
@@ -200,7 +200,7 @@ function ignoredSection(): string {
     return `| ${reason} | ${group.map(names).join(', ')} |\n`;
   });
   const text =
-    'These only tune the internals of Redis or Valkey. balsa validates them and shows them in `CONFIG GET`.\n\n';
+    'These tune the internals of Redis or Valkey, or say when those refuse a command that balsa serves. balsa validates them and shows them in `CONFIG GET`.\n\n';
   return `## Without effect\n\n${text}| Why | Names |\n|---|---|\n${rows.join('')}`;
 }
 

@@ -16,6 +16,7 @@ import { isUnsyncedByDefault, ownedProblems } from './owned.ts';
 import type { Parameter } from './parameter.ts';
 import { findParameter } from './parameters.ts';
 import { parameterFromFile, readPasswordFile } from './password-file.ts';
+import { contradictionIn, hasRaftLog } from './redis/refusals.ts';
 import { applyRenames } from './rename-lines.ts';
 import { suggestName } from './suggest.ts';
 import { userLines } from './user-lines.ts';
@@ -64,6 +65,8 @@ interface Launching {
   readonly problems: Problems;
   readonly users: Directive[];
   readonly renames: Directive[];
+  /** The lines that only a node with data may have, and why: see `redis/refusals.ts`. */
+  readonly outdated: Map<Directive, string>;
   readonly read: ConfigFiles['read'];
   /** A `loadmodule` line names RedisRaft. */
   hasRaftModule: boolean;
@@ -98,6 +101,7 @@ function run(argv: readonly string[], files: ConfigFiles, owner: Ownership | nul
     warnings: new Set(),
     users: [],
     renames: [],
+    outdated: new Map(),
     read: files.read,
     hasRaftModule: false,
   };
@@ -126,6 +130,7 @@ function run(argv: readonly string[], files: ConfigFiles, owner: Ownership | nul
   implyProxy(config);
   implyInit(config);
   implyStandalonePort(config);
+  refuseOutdated(launching, files);
   const conflict = conflictIn(config.settings);
   if (conflict !== null) problems.addText(conflict);
   if (owner !== null) for (const text of ownedProblems(config, owner)) problems.addText(text);
@@ -135,6 +140,23 @@ function run(argv: readonly string[], files: ConfigFiles, owner: Ownership | nul
   // This default deserves no warning.
   if (isUnsyncedByDefault(config)) config.supply('raft.log-fsync', 'no');
   return { kind: 'run', config, notices, warnings };
+}
+
+function refuseOutdated(
+  { config, outdated, problems, warnings }: Launching,
+  files: ConfigFiles,
+): void {
+  const contradiction = contradictionIn(config);
+  if (outdated.size === 0 && contradiction === null) return;
+  if (hasRaftLog(config, files.list)) {
+    for (const reason of [...outdated.values(), ...(contradiction === null ? [] : [contradiction])])
+      warnings.add(
+        `${reason}. This node ignores the setting, but one without data refuses to start`,
+      );
+    return;
+  }
+  for (const [directive, reason] of outdated) problems.add(directive, reason);
+  if (contradiction !== null) problems.addText(contradiction);
 }
 
 /** A node that is to join a cluster must not create its own because of a default. */
@@ -176,7 +198,10 @@ function implyTlsLinks({ config, notices }: Launching): void {
 function applyAll(launching: Launching, directives: Iterable<Directive>): void {
   for (const directive of directives) {
     const reasons = apply(launching, directive);
-    if (reasons.length > 0) launching.problems.add(directive, ...reasons);
+    const only = findParameter(directive.words[0] ?? '')?.only;
+    if (only?.wasAccepted === true && reasons[0] === only.reason)
+      launching.outdated.set(directive, only.reason);
+    else if (reasons.length > 0) launching.problems.add(directive, ...reasons);
     else if (directive.hasComment === true && directive.words.length > 2)
       launching.warnings.add(`${directive.place}: '${directive.shown}'. ${COMMENT_HINT}`);
   }
@@ -259,7 +284,7 @@ function takesWords(parameter: Parameter): boolean {
 /** The file names of Redis's and Valkey's modules, and what balsa has of each. */
 const BUILT_IN: readonly (readonly [file: RegExp, notice: string])[] = [
   [/json[^/]*$/i, 'JSON is built in'],
-  [/search[^/]*$/i, 'search is built in, without full text'],
+  [/search[^/]*$/i, 'search is built in'],
   [/bloom[^/]*$/i, 'Bloom filters are built in, but not CF.*, CMS.*, TOPK.* and TDIGEST.*'],
 ];
 

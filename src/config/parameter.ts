@@ -46,7 +46,14 @@ interface ParameterFacts {
   /** Names in the first two generations of RedisRaft, without `raft.`. */
   readonly legacy?: readonly string[];
   /** The only value accepted, and why all others are refused. */
-  readonly only?: { readonly value: SettingValue; readonly reason: string };
+  readonly only?: {
+    readonly value: SettingValue;
+    readonly reason: string;
+    /** Further values that describe what balsa does. */
+    readonly also?: readonly SettingValue[];
+    /** A release has accepted the others: see `redis/refusals.ts`. */
+    readonly wasAccepted?: boolean;
+  };
   /** Why it has no effect: the value is kept only to be shown. */
   readonly ignored?: string;
   /** balsa lacks what it promises: a value other than the default logs a warning with this alternative. */

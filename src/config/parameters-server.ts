@@ -6,6 +6,7 @@ import type { RaftSetting } from './parameters-raft.ts';
 import type { TestHook } from './parameters-test-hooks.ts';
 import type { TlsSetting } from './parameters-tls.ts';
 import type { CursorSetting } from './redis/cursors.ts';
+import type { SlowLogSettings } from './redis/slow-log.ts';
 import type { ReplicationSettings, ServiceSettings, Settings } from './settings.ts';
 
 export type ServerSetting = Exclude<
@@ -17,6 +18,7 @@ export type ServerSetting = Exclude<
   | keyof LdapSettings
   | keyof ServiceSettings
   | keyof ReplicationSettings
+  | keyof SlowLogSettings
 >;
 
 /** Redis's own parameters that have an effect, with Redis's ranges and defaults. */

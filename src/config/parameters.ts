@@ -8,6 +8,7 @@ import { TEST_HOOK_PARAMETERS } from './parameters-test-hooks.ts';
 import { TLS_PARAMETERS } from './parameters-tls.ts';
 import { CURSOR_PARAMETERS } from './redis/cursors.ts';
 import { SEARCH_PARAMETERS } from './redis/search.ts';
+import { SLOW_LOG_PARAMETERS } from './redis/slow-log.ts';
 import { TUNING_PARAMETERS } from './redis/tuning.ts';
 import { UNSUPPORTED_PARAMETERS } from './redis/unsupported.ts';
 import type { Settings } from './settings.ts';
@@ -21,6 +22,7 @@ export const PARAMETERS_BY_SETTING: Readonly<Record<keyof Settings, Parameter>> 
   ...REPLICATION_PARAMETERS,
   ...TLS_PARAMETERS,
   ...LDAP_PARAMETERS,
+  ...SLOW_LOG_PARAMETERS,
   ...CURSOR_PARAMETERS,
 };
 

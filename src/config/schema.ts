@@ -6,7 +6,8 @@ import type { SettingValue } from './settings.ts';
 export function reasonAgainst(parameter: Parameter, value: SettingValue): string | null {
   if (!hasForm(parameter, value)) return reasonFor(parameter, value);
   const { only } = parameter;
-  return only === undefined || only.value === value ? null : only.reason;
+  const isAccepted = only === undefined || only.value === value || only.also?.includes(value);
+  return isAccepted ? null : only.reason;
 }
 
 function hasForm(parameter: Parameter, value: SettingValue): boolean {

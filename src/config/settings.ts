@@ -2,6 +2,7 @@ import type { LdapSettings } from '../base/ldap-settings.ts';
 import type { LogLevel } from '../base/logger.ts';
 import type { TlsSettings } from '../base/tls-settings.ts';
 import type { DataLimits } from '../keyspace/limits.ts';
+import type { SlowLogSettings } from './redis/slow-log.ts';
 
 /** The parts of the Raft implementation whose steps `raft.trace` writes to the log. */
 export type TraceFlag = 'node' | 'conn' | 'raftlib' | 'raftlog' | 'generic' | 'migration';
@@ -70,6 +71,7 @@ export interface ReplicationSettings {
 export interface Settings
   extends ServiceSettings,
     ReplicationSettings,
+    SlowLogSettings,
     TlsSettings,
     LdapSettings,
     DataLimits {

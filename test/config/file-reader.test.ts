@@ -63,9 +63,31 @@ t.test('aliases set the same parameter', async (t) => {
 });
 
 t.test('a feature that balsa lacks is named in a warning', async (t) => {
-  for (const line of ['replica-read-only no', 'loadmodule redistimeseries.so']) {
+  for (const line of ['oom-score-adj yes', 'loadmodule redistimeseries.so']) {
     t.match(start(line).warnings, [new RegExp(`^${line} has no effect: `)]);
   }
+});
+
+t.test('a setting that would change replies is refused, unless the node has data', async (t) => {
+  for (const line of [
+    'replica-read-only no',
+    'replica-announced no',
+    'replica-ignore-maxmemory no',
+    'cluster-replica-no-failover yes',
+    'cluster-allow-reads-when-down yes',
+    'cluster-preferred-endpoint-type unknown-endpoint',
+    'cluster-preferred-endpoint-type ip\ncluster-announce-hostname a.example',
+    'cluster-databases 32',
+    'locale-collate de_DE.UTF-8',
+    'key-memory-histograms yes',
+  ]) {
+    const [name] = line.split(' ');
+    t.match(errors(line), new RegExp(`${name} .*is not supported`));
+    const upgraded = start(`${line}\ndir d\nraft.log-filename log`, { 'd/log': '' });
+    t.match(upgraded.warnings, [new RegExp(`^${name} .*one without data refuses to start$`)]);
+  }
+  t.match(start('locale-collate C').config.assign('locale-collate', 'sv_SE'), /not supported/);
+  t.same(start('cluster-databases 16\ncluster-preferred-endpoint-type hostname').warnings, []);
 });
 
 t.test('one start reports every bad line', async (t) => {

@@ -39,11 +39,19 @@ function ignoredAofWarning(config: Config, files: Folder): string | null {
   );
 }
 
+/** Null: the node keeps no log. */
+export function raftLogPath(config: Config): string | null {
+  const log = config.settings.raftLogFilename;
+  if (log === '') return null;
+  return isAbsolutePath(log) ? log : inDir(config, log);
+}
+
 /** For a node without a Raft log: what will become of Redis's data in `dir`. Null: there is none. */
 export function redisDataWarning(config: Config, exists: Folder['exists']): string | null {
   const files = { exists };
-  const { dir, raftLogFilename: log } = config.settings;
-  if (log !== '' && files.exists(isAbsolutePath(log) ? log : inDir(config, log))) return null;
+  const { dir } = config.settings;
+  const log = raftLogPath(config);
+  if (log !== null && files.exists(log)) return null;
   const path = redisDataPath(config, files);
   if (path !== null) {
     const fate = `${path} is loaded if this node creates a cluster, and ignored if it joins one`;

@@ -58,8 +58,21 @@ export function warned(parameter: Parameter, unsupported: string): Parameter {
   return { ...parameter, unsupported };
 }
 
-export function refused(parameter: Parameter, alternative: string): Parameter {
+export function refused(
+  parameter: Parameter,
+  alternative: string,
+  more: Pick<NonNullable<Parameter['only']>, 'also' | 'wasAccepted'> = {},
+): Parameter {
   const reason = `${parameter.name} is not supported: ${alternative}`;
   // The default of a parameter is one of its values.
-  return { ...parameter, only: { value: parameter.default as SettingValue, reason } };
+  return { ...parameter, only: { value: parameter.default as SettingValue, reason, ...more } };
+}
+
+/** For a parameter whose other values a release has accepted: see `refusals.ts`. */
+export function noLongerAccepted(
+  parameter: Parameter,
+  alternative: string,
+  also: readonly SettingValue[] = [],
+): Parameter {
+  return refused(parameter, alternative, { also, wasAccepted: true });
 }

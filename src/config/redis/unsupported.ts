@@ -1,25 +1,51 @@
 import type { Parameter } from '../parameter.ts';
-import { hidden, int, long, no, oneOf, refused, text, warned, yes } from './shapes.ts';
+import {
+  because,
+  hidden,
+  int,
+  long,
+  no,
+  noLongerAccepted,
+  oneOf,
+  refused,
+  text,
+  warned,
+  yes,
+} from './shapes.ts';
 
 /**
- * Parameters that promise behaviour which balsa lacks. A value other than the default is refused, or
- * only warned of if balsa 0.1 accepted it or if it concerns diagnostics alone.
+ * Parameters that promise behaviour which balsa lacks. A value other than the default is refused. It is only
+ * warned of if it changes no reply, or only permits a command that balsa then refuses by itself.
  */
 export const UNSUPPORTED_PARAMETERS: readonly Parameter[] = [
-  warned(
+  noLongerAccepted(
     yes('replica-read-only|slave-read-only'),
     'followers keep no writes of their own. Set raft.follower-proxy to forward writes to the leader',
   ),
-  warned(
+  noLongerAccepted(
     no('cluster-replica-no-failover|cluster-slave-no-failover'),
     'any member can be elected. Move leadership with RAFT.TRANSFER_LEADER',
   ),
-  warned(
+  noLongerAccepted(
     yes('replica-announced'),
     'Sentinel replies list every member. Choose replicas in the client',
   ),
-  warned(no('cluster-allow-reads-when-down'), 'use READONLY and replica-serve-stale-data'),
-  warned(int('cluster-databases', 1, 1), 'use databases'),
+  noLongerAccepted(
+    no('cluster-allow-reads-when-down'),
+    'use READONLY and replica-serve-stale-data',
+  ),
+  noLongerAccepted(
+    yes('replica-ignore-maxmemory|slave-ignore-maxmemory'),
+    'only the leader, or a followed source, evicts keys. Set maxmemory there',
+  ),
+  noLongerAccepted(
+    oneOf('cluster-preferred-endpoint-type', 'ip hostname unknown-endpoint'),
+    'clients always get an address. Announce one that they can reach, or use the standalone port',
+    ['hostname'],
+  ),
+  ...because('it must be 1, or equal to `databases`, which decides', [
+    { ...int('cluster-databases', 1, 1), change: 'launch' },
+  ]),
   warned(
     oneOf('oom-score-adj', 'no yes relative absolute'),
     'use OOMScoreAdjust in the systemd unit, or choom',
@@ -40,17 +66,16 @@ export const UNSUPPORTED_PARAMETERS: readonly Parameter[] = [
     oneOf('enable-module-command', 'no yes local'),
     'balsa loads no modules. Use Lua functions',
   ),
-  warned(text('locale-collate'), 'strings compare by their bytes. Sort by locale in the client'),
+  noLongerAccepted(
+    text('locale-collate'),
+    'strings compare by their bytes. Sort by locale in the client',
+    ['C', 'POSIX', 'C.UTF-8', 'C.utf8'],
+  ),
   warned(
     no('hide-user-data-from-log'),
     'a few warnings quote keys or values. Restrict access to the log',
   ),
-  warned(int('slowlog-entry-max-argc', 32, 2), 'SLOWLOG keeps 32 arguments. MONITOR shows all'),
-  warned(
-    long('slowlog-entry-max-string-len', 128, 1),
-    'SLOWLOG keeps 128 bytes of an argument. MONITOR shows more',
-  ),
-  warned(no('key-memory-histograms'), 'use MEMORY USAGE'),
+  noLongerAccepted(no('key-memory-histograms'), 'use MEMORY USAGE'),
   warned(text('cluster-slot-stats-enabled', 'no'), 'use INFO commandstats'),
   refused(oneOf('log-format', 'legacy logfmt json'), 'convert lines in your log collector'),
   refused(

@@ -102,6 +102,12 @@ export class Observer implements Stopwatch, LocalObserver {
     config.onChange(() => this.#configure(settings));
   }
 
+  /** How much of a command the slow log keeps. */
+  get #kept(): [words: number, bytes: number] {
+    const { settings } = this.#host.config;
+    return [settings.slowlogEntryMaxArgc, settings.slowlogEntryMaxStringLen];
+  }
+
   /** Settings are looked up by name, which takes too long for every command. */
   #configure(settings: Settings): void {
     const { slowlogLogSlowerThan: slow, latencyMonitorThreshold: delayed } = settings;
@@ -215,7 +221,7 @@ export class Observer implements Stopwatch, LocalObserver {
     if (took < slowFrom || command.flags.includes('skip_slowlog')) return false;
     this.#microseconds = took;
     if (scriptArgs !== null || steps > 0) {
-      const what = scriptArgs === null ? steps - 1 : excerptOf(scriptArgs);
+      const what = scriptArgs === null ? steps - 1 : excerptOf(scriptArgs, ...this.#kept);
       const count = this.#slowInside.push({ microseconds: took, what });
       if (count >= 2 * MAX_SLOW_INSIDE) this.#slowInside.splice(0, MAX_SLOW_INSIDE);
     }
@@ -281,7 +287,7 @@ export class Observer implements Stopwatch, LocalObserver {
       words instanceof Args ? null : (this.execution.pending?.observed ?? pending?.sent ?? null);
     const given = kept === null ? words : decodeCommand(kept);
     if (given instanceof Args) this.#explainArgs(unwrapped(given), session);
-    else this.#logSlow(shortened(given), this.#microseconds, session);
+    else this.#logSlow(shortened(given, ...this.#kept), this.#microseconds, session);
   }
 
   #audit(name: string, args: Args, session: Session): void {
@@ -296,7 +302,9 @@ export class Observer implements Stopwatch, LocalObserver {
     const transaction = execWords(args);
     const starts = transaction !== null && inside.length > 0 ? stepStarts(transaction) : [];
     const stepWords = (at: number | undefined): string[] =>
-      transaction === null || at === undefined ? [] : shortened(stepAt(transaction, at).strings());
+      transaction === null || at === undefined
+        ? []
+        : shortened(stepAt(transaction, at).strings(), ...this.#kept);
     for (const { what, microseconds } of inside)
       this.#logSlow(
         typeof what === 'number' ? stepWords(starts[what]) : what,
@@ -304,7 +312,9 @@ export class Observer implements Stopwatch, LocalObserver {
         session,
       );
     if (transaction !== null && inside.length > 0) return;
-    const words = transaction ? transactionOf(transaction) : shortened(withoutSecrets(args));
+    const words = transaction
+      ? transactionOf(transaction, ...this.#kept)
+      : shortened(withoutSecrets(args), ...this.#kept);
     const head = isPart(args.string(0)) ? decodeHead(args.string(1)) : null;
     // A ping is no client's command, and a batch is no client's transaction.
     if (head?.call === 'read' && words.length === 1) return;

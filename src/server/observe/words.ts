@@ -2,7 +2,7 @@ import { isSensitive } from '../../config/parameters.ts';
 import type { Args } from '../../resp/args.ts';
 import { stepAt, stepStarts } from './carried.ts';
 
-/** As many words of a command, and as many bytes of each, are kept in the slow log. */
+/** By default, as many words of a command, and as many bytes of each, are kept in a log. */
 const MOST_WORDS = 32;
 const MOST_BYTES = 128;
 /** A request may refer to more than what the client has sent. */
@@ -37,16 +37,20 @@ export function withoutSecrets(args: Args): string[] {
 }
 
 /** The excerpt of a transaction, from the arguments of `raft.exec`: each of its commands is a word. */
-export function transactionOf(args: Args): string[] {
+export function transactionOf(
+  args: Args,
+  mostWords: number = MOST_WORDS,
+  mostBytes: number = MOST_BYTES,
+): string[] {
   const starts = stepStarts(args);
-  return firstWords(1 + starts.length, MOST_WORDS, (i) => {
+  return firstWords(1 + starts.length, mostWords, (i) => {
     const word =
       i === 0
         ? 'EXEC'
         : stepAt(args, starts[i - 1] as number)
             .strings()
             .join(' ');
-    return withRest(word.slice(0, MOST_BYTES), word.length);
+    return withRest(word.slice(0, mostBytes), word.length);
   });
 }
 
@@ -63,10 +67,15 @@ export function shortened(
 }
 
 /** Shortened and without secrets. Of a large value it reads only what is kept. */
-export function excerptOf(args: Args): string[] {
-  if (MAY_HAVE_SECRETS.test(args.string(0))) return shortened(withoutSecrets(args));
-  return firstWords(args.count, MOST_WORDS, (i) => {
-    const end = Math.min(args.end(i), args.start(i) + MOST_BYTES);
+export function excerptOf(
+  args: Args,
+  mostWords: number = MOST_WORDS,
+  mostBytes: number = MOST_BYTES,
+): string[] {
+  if (MAY_HAVE_SECRETS.test(args.string(0)))
+    return shortened(withoutSecrets(args), mostWords, mostBytes);
+  return firstWords(args.count, mostWords, (i) => {
+    const end = Math.min(args.end(i), args.start(i) + mostBytes);
     return withRest(args.buffer.latin1Slice(args.start(i), end), args.size(i));
   });
 }

@@ -62,3 +62,21 @@ t.test('the log of slow commands is that of SLOWLOG', async (t) => {
   t.same(client.send('COMMANDLOG RESET SLOW', 'SLOWLOG LEN'), ['OK', 0]);
   t.match(client.sendRaw('COMMANDLOG LEN fast'), [{ text: /^ERR type should be one of/ }]);
 });
+
+t.test('the slow log keeps as much of a command as it is told to', async (t) => {
+  const sizes = ['--slowlog-entry-max-argc', '3', '--slowlog-entry-max-string-len', '5'];
+  const { cluster, leader } = scene(3, ['--slowlog-log-slower-than', '0', ...sizes]);
+  const client = new Listener(cluster, leader);
+  const logged = (command: string) => {
+    client.send(command);
+    return client.send('SLOWLOG GET 1')[0][0][3];
+  };
+  t.same(logged('RPUSH mailbox a b'), [
+    'RPUSH',
+    'mailb... (2 more bytes)',
+    '... (2 more arguments)',
+  ]);
+  client.send('CONFIG SET slowlog-entry-max-argc 100 slowlog-entry-max-string-len 1000');
+  const words = ['RPUSH', 'k', ...Array(50).fill(VALUE)];
+  t.same(logged(words.join(' ')), words);
+});

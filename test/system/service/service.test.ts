@@ -57,7 +57,7 @@ t.test('a daemon serves its Unix socket, and warns at loglevel warning', async (
     t.equal(second.status, 1);
     t.match(second.stderr, /another server is running/);
     t.equal(
-      await talk(`${dir}/s`, 'INCR n', 'CONFIG SET slave-read-only no'),
+      await talk(`${dir}/s`, 'INCR n', 'CONFIG SET oom-score-adj yes'),
       ':1\r\n+OK\r\n+OK\r\n',
     );
     t.match(await talk(`${dir}/s`, 'CLIENT INFO'), new RegExp(` addr=${dir}/s:0 .* flags=U `));
@@ -65,7 +65,7 @@ t.test('a daemon serves its Unix socket, and warns at loglevel warning', async (
     await shows(
       t,
       `${dir}/log`,
-      /# raft.response-timeout 5 has no effect.*# replica-read-only no has no effect/s,
+      /# raft.response-timeout 5 has no effect.*# oom-score-adj yes has no effect/s,
     );
     await shows(t, `${dir}/log`, /needs a working 'logger' program/);
   } finally {
