@@ -1,7 +1,7 @@
 import type { Expiry } from './expiry.ts';
 import { writePackedHash } from './hash/packed-record.ts';
 import { TAG_HASH } from './hash/type.ts';
-import { Malformed } from './snapshot/byte-reader.ts';
+import { type ByteReader, Malformed } from './snapshot/byte-reader.ts';
 import type { ByteWriter } from './snapshot/byte-writer.ts';
 import type { Changes } from './snapshot/changes.ts';
 import { Parts } from './snapshot/parts.ts';
@@ -13,6 +13,14 @@ import { encodeInline, encodeValue, type ObjectValue, TAG_TEXT } from './value-c
 /** The flags that follow the version of a key. */
 export const HAS_DEADLINE = 1;
 export const HAS_PLACE = 2;
+
+/** After the name of a key in a page: passes over its version, and returns its deadline. */
+export function readDeadline(from: ByteReader): number | undefined {
+  from.varint();
+  const flags = from.byte();
+  if ((flags & HAS_PLACE) !== 0) from.varint();
+  return (flags & HAS_DEADLINE) === 0 ? undefined : from.double();
+}
 
 /**
  * Keys per page, as a power of two: few, so that one changed key costs little; several, so that a

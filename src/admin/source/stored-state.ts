@@ -1,5 +1,5 @@
 import type { FollowState } from '../../commands/follow/state.ts';
-import { PAGE_KEYS } from '../../keyspace/key-pages.ts';
+import { PAGE_KEYS, readDeadline } from '../../keyspace/key-pages.ts';
 import { FOLLOW_STATE_KEY, LOAD_STATE_KEY } from '../../keyspace/keyspace.ts';
 import { ByteReader, Malformed } from '../../keyspace/snapshot/byte-reader.ts';
 import { Changes } from '../../keyspace/snapshot/changes.ts';
@@ -66,9 +66,7 @@ function* systemValues({ generation, meta }: StoredMeta): Translating<Map<string
     const from = new ByteReader(record.payload);
     for (let left = Math.min(PAGE_KEYS, keys - done); left > 0; left--) {
       const key = from.text();
-      // Its version and its deadline.
-      from.varint();
-      if (from.byte() !== 0) from.double();
+      readDeadline(from);
       const value = TextReference.read(from) ?? decodeValue(from, context);
       if (key === FOLLOW_STATE_KEY || key === LOAD_STATE_KEY) values.set(key, value);
     }

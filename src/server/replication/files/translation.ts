@@ -1,6 +1,6 @@
 import { LIBRARY } from '../../../commands/scripting/libraries.ts';
 import { hasFieldDeadlines } from '../../../keyspace/hash/rdb.ts';
-import { PAGE_BITS, PAGE_KEYS } from '../../../keyspace/key-pages.ts';
+import { PAGE_BITS, PAGE_KEYS, readDeadline } from '../../../keyspace/key-pages.ts';
 import { LOAD_STATE_KEY, SLOTS_KEY } from '../../../keyspace/keyspace.ts';
 import { SLICE_BYTES } from '../../../keyspace/rdb/codec.ts';
 import { encodeRecord, type KeyRecord } from '../../../keyspace/rdb/encode-record.ts';
@@ -156,9 +156,7 @@ export class Translation {
     const keys: Saved<Value | Reference | TextReference>[] = [];
     for (let i = 0; i < count; i++) {
       const key = from.text();
-      // Its version.
-      from.varint();
-      const deadline = from.byte() === 0 ? undefined : from.double();
+      const deadline = readDeadline(from);
       const value = TextReference.read(from) ?? decodeValue(from, this.#small);
       keys.push({ db, key, deadline, value });
     }
