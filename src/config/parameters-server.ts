@@ -6,8 +6,12 @@ import type { RaftSetting } from './parameters-raft.ts';
 import type { TestHook } from './parameters-test-hooks.ts';
 import type { TlsSetting } from './parameters-tls.ts';
 import type { CursorSetting } from './redis/cursors.ts';
-import type { SlowLogSettings } from './redis/slow-log.ts';
-import type { ReplicationSettings, ServiceSettings, Settings } from './settings.ts';
+import type {
+  ReplicationSettings,
+  ServiceSettings,
+  Settings,
+  SlowLogSettings,
+} from './settings.ts';
 
 export type ServerSetting = Exclude<
   keyof Settings,

@@ -2,7 +2,6 @@ import type { LdapSettings } from '../base/ldap-settings.ts';
 import type { LogLevel } from '../base/logger.ts';
 import type { TlsSettings } from '../base/tls-settings.ts';
 import type { DataLimits } from '../keyspace/limits.ts';
-import type { SlowLogSettings } from './redis/slow-log.ts';
 
 /** The parts of the Raft implementation whose steps `raft.trace` writes to the log. */
 export type TraceFlag = 'node' | 'conn' | 'raftlib' | 'raftlog' | 'generic' | 'migration';
@@ -209,3 +208,9 @@ export interface Settings
 
 /** What a field of {@link Settings} can hold. */
 export type SettingValue = Settings[keyof Settings];
+
+/** How much of a command the slow log keeps. */
+export interface SlowLogSettings {
+  readonly slowlogEntryMaxArgc: number;
+  readonly slowlogEntryMaxStringLen: number;
+}

@@ -1,10 +1,5 @@
 import { INT32_MAX, INT64_MAX, type ParameterOf } from '../parameter.ts';
-
-/** How much of a command the slow log keeps. */
-export interface SlowLogSettings {
-  readonly slowlogEntryMaxArgc: number;
-  readonly slowlogEntryMaxStringLen: number;
-}
+import type { SlowLogSettings } from '../settings.ts';
 
 export const SLOW_LOG_PARAMETERS: {
   readonly [K in keyof SlowLogSettings]: ParameterOf<SlowLogSettings[K]>;

@@ -26,7 +26,7 @@ const MODERATE_INLINING = 1700;
 
 /** V8's defaults for `alwaysInlined` and `calls`. */
 const USUALLY_INLINED: number = NODE_VERSION >= 26 ? 30 : 27;
-const USUAL_CALLS: number = NODE_VERSION >= 26 ? 16_000 : 10_000;
+const USUAL_CALLS: number = NODE_VERSION >= 25 ? 16_000 : 10_000;
 
 /** V8's defaults. Cached code is made with them. */
 export const USUAL_FLAGS: CompilerFlags = { inlining: 920, budget: 67_584, checks: 3, small: 81 };
