@@ -21,6 +21,7 @@ import { setSettings } from './policy/settings.ts';
 import { setPolicy } from './policy/stored.ts';
 import { withAnswers } from './scripting/answers.ts';
 import { setSubscribers } from './scripting/subscribers.ts';
+import { indexLife } from './search/births.ts';
 import { dropBatch, dropCheck } from './search/definition-commands.ts';
 import { indexPart } from './search/group-parts.ts';
 import { debugPopulate } from './server/debug-populate.ts';
@@ -59,6 +60,7 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
     surveyRules,
     servedSlots,
     slotScan,
+    indexLife,
     indexPart,
     dropCheck,
     dropBatch,

@@ -11,6 +11,7 @@ import { keepText } from '../acl/stored-users.ts';
 import { scopeOf } from '../cross-group/scope.ts';
 import { areTexts } from '../cross-group/terms-check.ts';
 import { noteChange } from '../definitions/stamps.ts';
+import { noteDefinition } from './births.ts';
 
 export { catalogVersion, hasIndexes, namesOf, resolveIndex } from '../../search/catalog.ts';
 export { ALIAS, catalogItems, INDEX, SEARCH_ITEM };
@@ -33,6 +34,7 @@ export function checkName(name: string, names: readonly string[], kind: string =
 
 /** Sets or deletes an item without stamping it. */
 export function putSearchItem(keyspace: Keyspace, item: string, text: string | undefined): void {
+  if (item.startsWith(INDEX)) noteDefinition(keyspace, item.slice(INDEX.length), text);
   const list = catalogItems(keyspace).filter((other) => other !== item);
   if (text === undefined) keyspace.programs.delete(item);
   else {

@@ -2,9 +2,10 @@
 
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { parseIntegerText } from '../../resp/numbers.ts';
-import { ErrorReply, OK } from '../../resp/reply.ts';
+import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { excerpt } from '../../search/errors.ts';
 import type { ContainerCommand, LocalCommand } from '../command.ts';
+import { Postponed } from '../local.ts';
 
 const BAD_ID = new ErrorReply('Bad cursor ID');
 const NO_CURSOR = new ErrorReply('Cursor does not exist');
@@ -36,7 +37,9 @@ const read: LocalCommand = {
     const count = pageSize(options);
     if (typeof count !== 'number') return count;
     const name = { user: session.user, index: args.string(2), id: Number(id) };
-    return node.cursors.read(name, count) ?? new ErrorReply(`Cursor not found, id: ${id}`);
+    const page = (): Reply =>
+      node.cursors.read(name, count) ?? new ErrorReply(`Cursor not found, id: ${id}`);
+    return new Postponed((done) => node.cursors.confirm(name, (error) => done(error ?? page())));
   },
 };
 

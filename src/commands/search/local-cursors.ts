@@ -1,4 +1,4 @@
-import type { Reply } from '../../resp/reply.ts';
+import type { ErrorReply, Reply } from '../../resp/reply.ts';
 
 /** How a command names a cursor. Only the user who has opened one can find it. */
 export interface CursorName {
@@ -12,5 +12,7 @@ export interface CursorName {
 export interface LocalCursors {
   /** Returns the next page, or undefined if there is no such cursor. A `count` of 0 keeps the last one. */
   read(name: CursorName, count: number): Reply | undefined;
+  /** Asks the leader whether the cursor's index still exists, and closes it if not. */
+  confirm(name: CursorName, done: (error: ErrorReply | null) => void): void;
   delete(name: CursorName): boolean;
 }

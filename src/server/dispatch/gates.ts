@@ -181,5 +181,6 @@ function canBeServed(
  */
 export function awaitsEarlier({ name, group, flags }: Command): boolean {
   if (flags.includes('write') || group === 'pubsub' || AFFECT_CLIENTS.has(name)) return true;
+  if (name === 'ft.cursor|read') return true;
   return group === 'server' && !flags.includes('fast') && !flags.includes('no_multi');
 }

@@ -1,11 +1,13 @@
+import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import { readBytesFor } from '../../budget/budget.ts';
+import { type IndexLife, indexLife, lifeOf } from '../../commands/search/births.ts';
 import type { CursorName, LocalCursors } from '../../commands/search/local-cursors.ts';
 import { ReplyWriter } from '../../resp/encoder.ts';
-import { EncodedReply, ErrorReply, MapReply, type Reply } from '../../resp/reply.ts';
+import { EncodedReply, ErrorReply, isError, MapReply, type Reply } from '../../resp/reply.ts';
 import { aggregateReply } from '../../search/aggregate/reply.ts';
 import type { CursorOptions } from '../../search/aggregate/request.ts';
-import { resolveIndex } from '../../search/catalog.ts';
-import { listIn } from '../groups/calls/own-commands.ts';
+import { catalogVersion, resolveIndex } from '../../search/catalog.ts';
+import { listIn, textIn } from '../groups/calls/own-commands.ts';
 import type { Shared } from '../node/shared.ts';
 import { decoded } from '../session/decoded.ts';
 
@@ -16,7 +18,8 @@ const NO_ROOM = new ErrorReply(
   'OOM this node has no room for the rows of another cursor. Read or delete the open ones, or use LIMIT',
 );
 
-interface CursorsHost extends Pick<Shared, 'world' | 'events' | 'settings' | 'node' | 'now'> {
+interface CursorsHost
+  extends Pick<Shared, 'world' | 'events' | 'settings' | 'node' | 'now' | 'own'> {
   readonly facts: { readonly memory: { readonly isExhausted: boolean; look(): void } };
 }
 
@@ -25,6 +28,8 @@ interface Cursor {
   /** The index's own name, and the one that the client has used. */
   readonly index: string;
   readonly alias: string;
+  /** It ends with that index. Null: it was opened below feature level 5. */
+  readonly life: IndexLife | null;
   /** The rows in RESP2, and where each begins. Bytes are compact, and spare the garbage collector. */
   readonly encoded: Buffer;
   readonly starts: Uint32Array;
@@ -37,7 +42,7 @@ interface Cursor {
 
 /**
  * The rows that this node's clients have yet to read of their aggregations. An aggregation runs once, so
- * its pages are one consistent result, and reading them needs no leader.
+ * its pages are one consistent result. The leader is only asked whether the index has been dropped.
  */
 export class Cursors implements LocalCursors {
   readonly #host: CursorsHost;
@@ -47,10 +52,51 @@ export class Cursors implements LocalCursors {
   #bytes = 0;
   /** No cursor expires before this time. */
   #nextExpiry: number = Number.POSITIVE_INFINITY;
+  /** The catalog that the cursors were last compared with. */
+  #seenCatalog = -1;
 
   constructor(host: CursorsHost) {
     this.#host = host;
     host.events.tick.add(() => this.#expire());
+  }
+
+  /** Below feature level 5, a leader does not know when an index was created. */
+  get endWithIndexes(): boolean {
+    return this.#host.node.level >= FIFTH_LEVEL;
+  }
+
+  confirm(name: CursorName, done: (error: ErrorReply | null) => void): void {
+    const life = this.#find(name)?.life;
+    if (!life) {
+      done(null);
+      return;
+    }
+    const answered = (reply: Reply): void => {
+      // An alias may have taken the name.
+      if (!isError(reply)) this.#closeOutlived(life.name, lifeIn(reply));
+      done(isError(reply) ? reply : null);
+    };
+    this.#host.own.run([indexLife.name, life.name], answered);
+  }
+
+  #closeOutlived(index: string, present: IndexLife): void {
+    for (const [id, cursor] of this.#open) {
+      const { life } = cursor;
+      if (life?.name !== index || life.asOf > present.asOf) continue;
+      if (present.name !== index || present.birth !== life.birth || life.birth < 0)
+        this.#close(id, cursor);
+    }
+  }
+
+  /** Frees the cursors of dropped indexes that nobody reads. This node may be behind the leader. */
+  #followCatalog(): void {
+    const { replica } = this.#host.node;
+    if (replica === null || replica.snapshots.isLoading) return;
+    const version = catalogVersion(replica.keyspace);
+    if (version === this.#seenCatalog) return;
+    this.#seenCatalog = version;
+    for (const index of this.#counts.keys())
+      this.#closeOutlived(index, lifeOf(replica.keyspace, index));
   }
 
   /** Returns the first page of a result, and keeps the rest. `result` is the total, and then the rows. */
@@ -58,13 +104,15 @@ export class Cursors implements LocalCursors {
     { user, index: alias }: Omit<CursorName, 'id'>,
     { count, maxIdle }: CursorOptions,
     result: readonly Reply[],
+    life: IndexLife | null = null,
   ): Reply {
     const { world, settings, facts } = this.#host;
     const page = aggregateReply(Number(result[0]), result.slice(1, 1 + count).map(asMap));
     // As in Redis, only a page that is not full is the last.
     if (result.length <= count) return [page, 0];
     this.#expire();
-    const index = this.#resolved(alias);
+    if (life !== null) this.#closeOutlived(life.name, life);
+    const index = life?.name ?? this.#resolved(alias);
     const limit = settings.searchIndexCursorLimit;
     const open = this.#counts.get(index) ?? 0;
     if (open >= limit)
@@ -79,6 +127,7 @@ export class Cursors implements LocalCursors {
       user,
       index,
       alias,
+      life,
       encoded,
       starts,
       bytes,
@@ -91,6 +140,7 @@ export class Cursors implements LocalCursors {
     let id = 0;
     while (id === 0 || this.#open.has(id)) id = world.random.uint32();
     this.#open.set(id, cursor);
+    this.#seenCatalog = -1;
     this.#counts.set(index, open + 1);
     this.#bytes += bytes;
     this.#renew(cursor);
@@ -143,7 +193,9 @@ export class Cursors implements LocalCursors {
   }
 
   #expire(): void {
-    if (this.#open.size === 0 || this.#host.now() < this.#nextExpiry) return;
+    if (this.#open.size === 0) return;
+    this.#followCatalog();
+    if (this.#host.now() < this.#nextExpiry) return;
     const now = this.#host.now();
     this.#nextExpiry = Number.POSITIVE_INFINITY;
     for (const [id, cursor] of this.#open) {
@@ -151,6 +203,12 @@ export class Cursors implements LocalCursors {
       else this.#nextExpiry = Math.min(this.#nextExpiry, cursor.expiresAt);
     }
   }
+}
+
+/** Reads the reply of {@link indexLife}. */
+export function lifeIn(reply: Reply): IndexLife {
+  const [name = '', birth, asOf] = listIn(reply);
+  return { name: textIn(name), birth: Number(birth), asOf: Number(asOf) };
 }
 
 function encodeRows(rows: readonly Reply[]): Pick<Cursor, 'encoded' | 'starts'> {

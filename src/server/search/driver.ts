@@ -1,4 +1,5 @@
 import type { Command } from '../../commands/command.ts';
+import { indexLife } from '../../commands/search/births.ts';
 import { dropBatch, dropCheck, ftDropIndex } from '../../commands/search/definition-commands.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, ProtocolReply, type Reply } from '../../resp/reply.ts';
@@ -10,7 +11,7 @@ import { LoginReceiver } from '../session/internal.ts';
 import type { Identity } from '../session/own-session.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import { PendingReply, type Session } from '../session/session.ts';
-import type { Cursors } from './cursors.ts';
+import { type Cursors, lifeIn } from './cursors.ts';
 
 /** Documents that one entry deletes. */
 const BATCH_KEYS = 500;
@@ -68,10 +69,18 @@ function* openCursor(
   words: readonly string[],
   options: CursorOptions,
 ): Flow {
+  const name = { user: client.user, index: words[1] ?? '' };
+  const question = cursors.endWithIndexes
+    ? ([{ ...client, isNode: true }, [indexLife.name, name.index]] as const)
+    : null;
+  // Asked first, so that old rows never count as those of a later index.
+  let life = question && (yield question);
+  if (isError(life)) return life;
   const reply = yield [{ ...client, protocol: 2 }, words];
   if (isError(reply)) return reply;
-  const name = { user: client.user, index: words[1] ?? '' };
-  return cursors.open(name, options, listInResp2(listIn(reply)[0]));
+  if (question !== null && lifeIn(life).birth < 0) life = yield question;
+  if (isError(life)) return life;
+  return cursors.open(name, options, listInResp2(listIn(reply)[0]), question && lifeIn(life));
 }
 
 function listInResp2(reply: Reply | undefined): readonly Reply[] {
