@@ -229,6 +229,8 @@ export interface RunContext {
   readonly stopwatch?: Stopwatch | undefined;
   /** Absent: a log entry that carries no answers. */
   readonly scriptNode?: ScriptNode | undefined;
+  /** Monotonic milliseconds, for a read that tells how long it took. Absent in a log entry. */
+  readonly clock?: (() => number) | undefined;
   /** A script has called this command. Never set at level 1. */
   readonly isInScript?: boolean;
 }

@@ -22,7 +22,7 @@ import { setPolicy } from './policy/stored.ts';
 import { withAnswers } from './scripting/answers.ts';
 import { setSubscribers } from './scripting/subscribers.ts';
 import { indexLife } from './search/births.ts';
-import { dropBatch, dropCheck } from './search/definition-commands.ts';
+import { dropBatch, dropCheck, expireIndex } from './search/definition-commands.ts';
 import { indexPart } from './search/group-parts.ts';
 import { debugPopulate } from './server/debug-populate.ts';
 import { carryRules, surveyRules } from './slots/carried-keys.ts';
@@ -64,6 +64,7 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
     indexPart,
     dropCheck,
     dropBatch,
+    expireIndex,
     mergeDefinitions,
     ...externalEntries,
     ...migrateSteps,

@@ -23,6 +23,7 @@ import { raftNodeShutdown } from './raft/node-shutdown.ts';
 import { raftPassword } from './raft/password.ts';
 import { raftPeer } from './raft/peer.ts';
 import { raftRejectRandomCommand, raftSortReply } from './raft/sort-reply.ts';
+import { ftConfig } from './search/config-commands.ts';
 import { ftCursor } from './search/cursor-commands.ts';
 import { commandlog, slowlog } from './server/command-logs.ts';
 import { config } from './server/config.ts';
@@ -101,6 +102,7 @@ export const localCommands: readonly Command[] = [
   pubsub,
   cluster,
   migrate,
+  ftConfig,
   ftCursor,
   ...raftCommands,
   ...externalCommands,

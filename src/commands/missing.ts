@@ -31,8 +31,8 @@ export const MISSING: readonly Missing[] = [
 ];
 
 const NO_SUCH_SEARCH: string =
-  'Not supported: balsa has FT.CREATE, ALTER, SEARCH, AGGREGATE, CURSOR, HYBRID, TAGVALS, INFO, ' +
-  'DROPINDEX, _LIST, ALIASADD, ALIASUPDATE, ALIASDEL and ALIASLIST.';
+  'Not supported: balsa has FT.CREATE, ALTER, SEARCH, AGGREGATE, CURSOR, HYBRID, PROFILE, EXPLAIN, ' +
+  'EXPLAINCLI, TAGVALS, INFO, CONFIG, DROPINDEX, _LIST, ALIASADD, ALIASUPDATE, ALIASDEL and ALIASLIST.';
 
 const REASONS: ReadonlyMap<string, string> = new Map([
   ...MISSING.flatMap(({ names, reason }) => names.map((name) => [name, reason] as const)),

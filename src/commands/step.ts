@@ -61,6 +61,10 @@ export class StepContext implements RunContext {
     this.#whole = whole;
   }
 
+  get clock(): RunContext['clock'] {
+    return this.#whole.clock;
+  }
+
   random(): Prng {
     return this.#whole.random();
   }

@@ -51,6 +51,8 @@ interface ParameterFacts {
     readonly reason: string;
     /** Further values that describe what balsa does. */
     readonly also?: readonly SettingValue[];
+    /** So do all higher numbers. */
+    readonly orHigher?: boolean;
     /** A release has accepted the others: see `redis/refusals.ts`. */
     readonly wasAccepted?: boolean;
   };

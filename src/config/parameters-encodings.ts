@@ -3,6 +3,7 @@ import {
   DEFAULT_LIMITS,
   HIGHEST_LIMITS,
   type ModuleLimits,
+  type SearchLimits,
 } from '../keyspace/limits.ts';
 import {
   INT64_MAX,
@@ -11,7 +12,10 @@ import {
   type ParameterOf,
 } from './parameter.ts';
 
-type EncodingSetting = Exclude<keyof DataLimits, 'protoMaxBulkLen' | keyof ModuleLimits>;
+type EncodingSetting = Exclude<
+  keyof DataLimits,
+  'protoMaxBulkLen' | keyof ModuleLimits | keyof SearchLimits
+>;
 
 /** The thresholds at which values leave their compact encodings. */
 export const ENCODING_PARAMETERS: Readonly<Record<EncodingSetting, ParameterOf<number>>> = {

@@ -1,5 +1,6 @@
 import type { LdapSettings } from '../base/ldap-settings.ts';
 import { MAX_DATABASES } from '../keyspace/database-count.ts';
+import type { SearchLimits } from '../keyspace/limits.ts';
 import { INT32_MAX, INT64_MAX, type ParameterOf, UINT32_MAX } from './parameter.ts';
 import { ENCODING_PARAMETERS, MODULE_PARAMETERS } from './parameters-encodings.ts';
 import type { RaftSetting } from './parameters-raft.ts';
@@ -18,6 +19,7 @@ export type ServerSetting = Exclude<
   | RaftSetting
   | TestHook
   | CursorSetting
+  | keyof SearchLimits
   | TlsSetting
   | keyof LdapSettings
   | keyof ServiceSettings

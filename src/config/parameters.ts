@@ -7,7 +7,7 @@ import { SERVICE_PARAMETERS } from './parameters-service.ts';
 import { TEST_HOOK_PARAMETERS } from './parameters-test-hooks.ts';
 import { TLS_PARAMETERS } from './parameters-tls.ts';
 import { CURSOR_PARAMETERS } from './redis/cursors.ts';
-import { SEARCH_PARAMETERS } from './redis/search.ts';
+import { QUERY_PARAMETERS, SEARCH_PARAMETERS } from './redis/search.ts';
 import { SLOW_LOG_PARAMETERS } from './redis/slow-log.ts';
 import { TUNING_PARAMETERS } from './redis/tuning.ts';
 import { UNSUPPORTED_PARAMETERS } from './redis/unsupported.ts';
@@ -24,6 +24,7 @@ export const PARAMETERS_BY_SETTING: Readonly<Record<keyof Settings, Parameter>> 
   ...LDAP_PARAMETERS,
   ...SLOW_LOG_PARAMETERS,
   ...CURSOR_PARAMETERS,
+  ...QUERY_PARAMETERS,
 };
 
 /** All parameters, in the order in which CONFIG GET, --help and the docs show them. */

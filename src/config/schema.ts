@@ -6,6 +6,7 @@ import type { SettingValue } from './settings.ts';
 export function reasonAgainst(parameter: Parameter, value: SettingValue): string | null {
   if (!hasForm(parameter, value)) return reasonFor(parameter, value);
   const { only } = parameter;
+  if (only?.orHigher === true && Number(value) > Number(only.value)) return null;
   const isAccepted = only === undefined || only.value === value || only.also?.includes(value);
   return isAccepted ? null : only.reason;
 }

@@ -20,11 +20,27 @@ export const DEFAULT_MODULE_LIMITS: ModuleLimits = {
   jsonMaxDocumentSize: 0,
 };
 
+/** The {@link DataLimits} that searches heed. They exist from feature level 5 on. */
+export interface SearchLimits {
+  readonly searchDefaultDialect: number;
+  /** In both, -1 is no limit. */
+  readonly searchMaxSearchResults: number;
+  readonly searchMaxAggregateResults: number;
+  readonly searchMinPrefix: number;
+}
+
+export const DEFAULT_SEARCH_LIMITS: SearchLimits = {
+  searchDefaultDialect: 1,
+  searchMaxSearchResults: 1_000_000,
+  searchMaxAggregateResults: -1,
+  searchMinPrefix: 1,
+};
+
 /**
  * Settings that decide what commands do to values, named as their parameters. They are replicated:
  * the leader's values apply on every node.
  */
-export interface DataLimits extends ModuleLimits {
+export interface DataLimits extends ModuleLimits, SearchLimits {
   readonly hashMaxListpackEntries: number;
   readonly hashMaxListpackValue: number;
   readonly setMaxIntsetEntries: number;
@@ -48,6 +64,7 @@ export const DEFAULT_LIMITS: DataLimits = {
   hllSparseMaxBytes: 3000,
   protoMaxBulkLen: MAX_STRING_BYTES,
   ...DEFAULT_MODULE_LIMITS,
+  ...DEFAULT_SEARCH_LIMITS,
 };
 
 /**
@@ -69,6 +86,10 @@ export const HIGHEST_LIMITS: DataLimits = {
   bfExpansionFactor: 32768,
   jsonMaxPathLimit: 512,
   jsonMaxDocumentSize: 256 * 1024 * 1024,
+  searchDefaultDialect: 4,
+  searchMaxSearchResults: 2 ** 31,
+  searchMaxAggregateResults: 2 ** 31,
+  searchMinPrefix: 2 ** 31,
 };
 
 /** For the same reason, no packed set or sorted set takes a new member beyond this size. */
@@ -90,6 +111,16 @@ export function areSameLimits(a: DataLimits, b: DataLimits): boolean {
     a.bfInitialSize === b.bfInitialSize &&
     a.bfExpansionFactor === b.bfExpansionFactor &&
     a.jsonMaxPathLimit === b.jsonMaxPathLimit &&
-    a.jsonMaxDocumentSize === b.jsonMaxDocumentSize
+    a.jsonMaxDocumentSize === b.jsonMaxDocumentSize &&
+    areSameSearchLimits(a, b)
+  );
+}
+
+export function areSameSearchLimits(a: SearchLimits, b: SearchLimits): boolean {
+  return (
+    a.searchDefaultDialect === b.searchDefaultDialect &&
+    a.searchMaxSearchResults === b.searchMaxSearchResults &&
+    a.searchMaxAggregateResults === b.searchMaxAggregateResults &&
+    a.searchMinPrefix === b.searchMinPrefix
   );
 }

@@ -197,6 +197,12 @@ export abstract class ReadableDatabase {
     return this.history.present(this.entries.version(id));
   }
 
+  /** The last write of a key, whatever has expired since: its entry, and its place as a fraction. Or 0. */
+  stampOf(key: string): number {
+    const id = this.table.find(key);
+    return id === -1 ? NO_INDEX : this.entries.stamp(id);
+  }
+
   /**
    * Sorts existing keys by their last write. From feature level 5 on it also orders those of one entry, and
    * SWAPDB keeps it.

@@ -20,6 +20,8 @@ export interface Leniency {
   readonly onSkip?: (skipped: Skipped, what: string) => void;
   /** Search indexes are left out, without a warning. */
   readonly ignoresIndexes?: boolean;
+  /** The feature level of the cluster that is to take the search indexes. Absent: the newest. */
+  readonly level?: number;
   readonly warn: (text: string) => void;
 }
 

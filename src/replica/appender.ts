@@ -1,5 +1,12 @@
 import { FOURTH_LEVEL } from '../base/feature-level.ts';
-import { advance, type LogIndex, type MonotonicMs, NO_TERM, type Term } from '../base/ids.ts';
+import {
+  advance,
+  type LogIndex,
+  type MonotonicMs,
+  NO_INDEX,
+  NO_TERM,
+  type Term,
+} from '../base/ids.ts';
 import { entryBytesFor } from '../budget/budget.ts';
 import { DataLimitsWatch } from '../commands/limits/watch.ts';
 import { NODE_LIMITS } from '../commands/stream/node-limits.ts';
@@ -89,6 +96,7 @@ export class Appender {
   readonly #clock: LogClock;
   readonly #streamSettings: StreamSettingsWatch;
   readonly #dataLimits: DataLimitsWatch;
+  #limitsAt: { readonly index: LogIndex; readonly term: Term } | null = null;
   readonly #plainHeader = new EntryHeader();
   /** Test hook: if false, expired keys are deleted only when a read finds them. */
   activeExpire = true;
@@ -127,8 +135,7 @@ export class Appender {
     const { term } = this.#raft;
     const news = this.#streamSettings.news(term, this.#keyspace.streamLimits);
     if (news !== null) this.own(news);
-    const limits = this.#dataLimits.news(term, this.#keyspace);
-    if (limits !== null) this.own(limits);
+    this.announceLimits();
     const header = proposal.header ?? this.#plainHeader;
     header.db = proposal.db;
     if (header.timeOffset !== undefined)
@@ -141,6 +148,13 @@ export class Appender {
     }
     this.#proposals.add(proposal, { index, term }, bytes);
     return index;
+  }
+
+  /** Appends the leader's data limits if they have changed. Returns its last entry with them. */
+  announceLimits(): LogIndex {
+    const limits = this.#dataLimits.news(this.#raft.term, this.#keyspace);
+    if (limits !== null) this.#limitsAt = { index: this.own(limits), term: this.#raft.term };
+    return this.#limitsAt?.term === this.#raft.term ? this.#limitsAt.index : NO_INDEX;
   }
 
   /** Appends a command of the leader itself, whose reply is discarded. */

@@ -1,4 +1,5 @@
 import type { SchemaName } from '../base/peer-json/read.ts';
+import type { SearchLimits } from '../keyspace/limits.ts';
 import type { Reply } from '../resp/reply.ts';
 import type { SearchIndex } from './contents/search-index.ts';
 import type { SearchContext } from './context.ts';
@@ -28,6 +29,8 @@ export interface IndexRead<Part extends object = object> {
   readonly unknownIndex: string;
   /** Checks a part. That is nullable, and has the `name` and `definition` of the index added. */
   readonly partSchema: SchemaName;
+  /** From feature level 5 on, this comes before each of the others. Absent: no setting concerns it. */
+  configure?(settings: SearchLimits): void;
   /** The reply of a cluster with one group. */
   reply(index: SearchIndex, context: SearchContext): Reply;
   /** It travels as JSON, so it has no infinite number, and no field that `partSchema` adds. */

@@ -5,6 +5,7 @@ import type { SearchIndex } from './contents/search-index.ts';
 import { type FieldFailures, sumOfFailures } from './failures.ts';
 import { namedValues } from './results.ts';
 import type { Field, FieldFlag, Schema } from './schema.ts';
+import { VAMANA, type VectorField } from './vector-fields.ts';
 
 /** Averages. Real sizes depend on a node's history, and a script must see the same on all nodes. */
 const RECORD_BYTES = 28;
@@ -19,7 +20,13 @@ const FLAG_ORDER: readonly FieldFlag[] = [
   ...(['CASESENSITIVE', 'SORTABLE', 'UNF', 'NOSTEM', 'NOINDEX'] as const),
   ...(['WITHSUFFIXTRIE', 'INDEXEMPTY', 'INDEXMISSING'] as const),
 ];
-const HNSW_DEFAULTS = { M: 16, EF_CONSTRUCTION: 200 };
+const TUNING_DEFAULTS = {
+  M: 16,
+  EF_CONSTRUCTION: 200,
+  GRAPH_MAX_DEGREE: 32,
+  CONSTRUCTION_WINDOW_SIZE: 200,
+  TRAINING_THRESHOLD: 10_240,
+};
 
 /** Those of several groups add up. The optional ones are of the text index. */
 export type Counts = Record<
@@ -48,10 +55,22 @@ export function countsOf(index: SearchIndex, budget: Budget): Counts {
   };
 }
 
+/** As the definition has it. Clients compare that with their own schema. */
+function tuningOf({ algorithm, tuning, compression }: VectorField): Record<string, Reply> {
+  const tuned = (option: keyof typeof TUNING_DEFAULTS): number =>
+    Math.trunc(Math.min(Math.abs(tuning.get(option) ?? TUNING_DEFAULTS[option]), 2 ** 31));
+  if (algorithm === 'HNSW') return { M: tuned('M'), ef_construction: tuned('EF_CONSTRUCTION') };
+  if (algorithm !== VAMANA) return {};
+  return {
+    graph_max_degree: tuned('GRAPH_MAX_DEGREE'),
+    construction_window_size: tuned('CONSTRUCTION_WINDOW_SIZE'),
+    compression: compression ?? 'NO_COMPRESSION',
+    ...(compression && { training_threshold: tuned('TRAINING_THRESHOLD') }),
+  };
+}
+
 function attribute(field: Field, isLevel3: boolean): Reply {
   const { identifier, name, type, separator, weight, vector } = field;
-  const tuned = (option: keyof typeof HNSW_DEFAULTS): number =>
-    Math.trunc(Math.min(Math.abs(vector?.tuning.get(option) ?? HNSW_DEFAULTS[option]), 2 ** 31));
   const values = {
     identifier,
     attribute: name,
@@ -63,8 +82,7 @@ function attribute(field: Field, isLevel3: boolean): Reply {
       data_type: vector.element,
       dim: vector.dimensions,
       distance_metric: vector.metric,
-      ...(vector.algorithm === 'HNSW' &&
-        !isLevel3 && { M: tuned('M'), ef_construction: tuned('EF_CONSTRUCTION') }),
+      ...(!isLevel3 && tuningOf(vector)),
       search: 'exact',
     }),
   };
@@ -85,6 +103,7 @@ function definitionOf(schema: Schema, isLevel3: boolean): Reply {
   return namedValues({
     key_type: on,
     prefixes,
+    ...(schema.filter !== null && { filter: schema.filter }),
     ...(language !== 'english' && { default_language: language }),
     ...(languageField && { language_field: languageField.identifier }),
     default_score: new DoubleReply(score),

@@ -8,15 +8,16 @@ import { charsOf } from '../budget/budget.ts';
 import { JsonError } from '../keyspace/json/error.ts';
 import { type JsonPath, parsePath, parseRootedPath } from '../keyspace/json/path.ts';
 import { type PathRules, pathRulesAt } from '../keyspace/json/path-rules.ts';
+import { parseExpression } from './aggregate/expression/parser.ts';
 import { excerpt, refuse, unsupported } from './errors.ts';
 import { DEFAULT_STOP_WORDS, folded } from './terms.ts';
 import { type Language, languageNamed, MISSING_LANGUAGES } from './text/stemmers.ts';
-import { ELEMENT_TYPES, METRICS, type VectorShape } from './vectors.ts';
+import { readVector, type VectorField } from './vector-fields.ts';
 import { badArguments, unknownArgument, Words } from './words.ts';
 
 export const MAX_FIELDS = 1024;
 const MAX_PREFIXES = 1024;
-const MAX_DIMENSIONS = 32_768;
+const MAX_LIFETIME_SECONDS: number = 2 ** 40;
 const MAX_DEFINITION_BYTES: number = 256 * 1024;
 
 const FIELD_TYPES = ['TAG', 'NUMERIC', 'TEXT', 'GEO', 'VECTOR'] as const;
@@ -28,19 +29,11 @@ const FLAGS: Readonly<Record<FieldType, readonly FieldFlag[]>> = {
   GEO: COMMON_FLAGS,
   VECTOR: ['INDEXMISSING'],
 };
-/** They tune an approximate search. An exact one is at least as accurate as any of their values. */
-const VECTOR_TUNING = [
-  'INITIAL_CAP',
-  'BLOCK_SIZE',
-  'M',
-  'EF_CONSTRUCTION',
-  'EF_RUNTIME',
-  'EPSILON',
-];
 /** But for NOFREQS, they save memory in Redis, or allow what is allowed anyway. */
 const INDEX_OPTIONS = ['NOOFFSETS', 'NOHL', 'NOFREQS', 'MAXTEXTFIELDS'];
-const UNSUPPORTED = /^(FILTER|PAYLOAD_FIELD|TEMPORARY|NOFIELDS|SKIPINITIALSCAN)$/;
+const UNSUPPORTED = /^(PAYLOAD_FIELD|NOFIELDS)$/;
 const NEW_AT_LEVEL_4 = /^(LANGUAGE|(LANGUAGE|SCORE)_FIELD|INDEXALL)$/;
+const NEW_AT_LEVEL_5 = /^(FILTER|TEMPORARY|SKIPINITIALSCAN)$/;
 
 export type FieldType = (typeof FIELD_TYPES)[number];
 export type FieldFlag =
@@ -72,12 +65,6 @@ export interface Field extends Source {
   readonly vector: VectorField | null;
 }
 
-export interface VectorField extends VectorShape {
-  readonly algorithm: string;
-  /** The options for an approximate search that the definition has. */
-  readonly tuning: ReadonlyMap<string, number>;
-}
-
 export interface Schema {
   /** The feature level that it was read at, whose rules its paths and terms follow. */
   readonly level: FeatureLevel;
@@ -95,6 +82,12 @@ export interface Schema {
   /** False: a word counts once in a document, however often it is there. */
   readonly hasFrequencies: boolean;
   readonly indexesAll: boolean;
+  /** The expression that a document must satisfy. */
+  readonly filter: string | null;
+  /** TEMPORARY: the milliseconds without a use after which the index and its documents are deleted. */
+  readonly lifetime: number | null;
+  /** The places of SKIPINITIALSCAN among the words of the definition. */
+  readonly skipsAt: readonly number[];
   /** False: it was read at feature level 3, where the words of a text are indexed like tags. */
   readonly hasFullText: boolean;
   readonly fields: ReadonlyMap<string, Field>;
@@ -110,6 +103,8 @@ interface Settings {
   score: number;
   scoreField?: string;
   indexesAll: boolean;
+  filter: string | null;
+  lifetime: number | null;
 }
 
 /** Reads the arguments of FT.CREATE that follow the name. */
@@ -121,19 +116,22 @@ export function readSchema(
     refuse(`ERR the definition of an index is limited to ${MAX_DEFINITION_BYTES} bytes`);
   const words = new Words(definition);
   const options: string[] = [];
+  const skipsAt: number[] = [];
   const given: Settings = {
     on: 'HASH',
     prefixes: [],
     language: 'english',
     score: 1,
     indexesAll: false,
+    filter: null,
+    lifetime: null,
   };
   while (!words.option('SCHEMA')) {
     const word = words.next('SCHEMA');
     const option = word.toUpperCase();
-    if (UNSUPPORTED.test(option) || (level < FOURTH_LEVEL && NEW_AT_LEVEL_4.test(option)))
-      unsupported(`FT.CREATE with ${option}`);
+    if (isUnsupported(option, level)) unsupported(`FT.CREATE with ${option}`);
     if (INDEX_OPTIONS.includes(option)) options.push(option);
+    else if (option === 'SKIPINITIALSCAN') skipsAt.push(definition.length - words.left - 1);
     else if (!readSetting(given, option, words, level)) unknownArgument(word);
   }
   const { on, prefixes, stopWords, languageField, scoreField } = given;
@@ -144,6 +142,7 @@ export function readSchema(
     level,
     prefixes: prefixes.length === 0 ? [''] : prefixes,
     options,
+    skipsAt,
     stopWords: new Set(stopWords ?? DEFAULT_STOP_WORDS.split(' ')),
     hasOwnStopWords: stopWords !== undefined,
     languageField: sourceAt(languageField),
@@ -152,6 +151,14 @@ export function readSchema(
     hasFullText: level >= FOURTH_LEVEL,
     fields: readFields(words, on, level),
   };
+}
+
+function isUnsupported(option: string, level: FeatureLevel): boolean {
+  return (
+    UNSUPPORTED.test(option) ||
+    (level < FOURTH_LEVEL && NEW_AT_LEVEL_4.test(option)) ||
+    (level < FIFTH_LEVEL && NEW_AT_LEVEL_5.test(option))
+  );
 }
 
 /** Returns false if the option is unknown. */
@@ -166,8 +173,17 @@ function readSetting(to: Settings, option: string, words: Words, level: FeatureL
   else if (option === 'SCORE_FIELD') to.scoreField = words.next(option);
   else if (option === 'INDEXALL')
     to.indexesAll = words.choice(option, ['ENABLE', 'DISABLE']) === 'ENABLE';
+  else if (option === 'FILTER') to.filter = readFilter(words);
+  else if (option === 'TEMPORARY')
+    to.lifetime = 1000 * words.integer(option, 0, MAX_LIFETIME_SECONDS);
   else return false;
   return true;
+}
+
+function readFilter(words: Words): string {
+  const text = words.next('FILTER');
+  parseExpression(text);
+  return text;
 }
 
 /** `unknown` begins the error for a name that Redis does not know either. */
@@ -177,7 +193,7 @@ export function readLanguage(words: Words, unknown: string): Language {
   return languageNamed(name) ?? refuse(`${unknown} \`${excerpt(name)}\``);
 }
 
-function sourceOf(identifier: string, on: Schema['on'], level: FeatureLevel): Source {
+export function sourceOf(identifier: string, on: Schema['on'], level: FeatureLevel): Source {
   return {
     identifier,
     path: on === 'JSON' ? readPath(identifier, level) : null,
@@ -202,7 +218,7 @@ function readField(words: Words, on: Schema['on'], level: FeatureLevel): Field {
   if (words.option('GEOSHAPE')) unsupported('GEOSHAPE');
   const type =
     words.option(...FIELD_TYPES) ?? refuse(`Invalid field type for field \`${excerpt(name)}\``);
-  const vector = type === 'VECTOR' ? readVector(words) : null;
+  const vector = type === 'VECTOR' ? readVector(words, level) : null;
   const flags = new Set<FieldFlag>(type === 'TEXT' && level < FOURTH_LEVEL ? ['NOSTEM'] : []);
   const known = FLAGS[type].filter((flag) => level >= FOURTH_LEVEL || flag !== 'WITHSUFFIXTRIE');
   let separator = on === 'HASH' ? ',' : '';
@@ -246,25 +262,6 @@ function readWeight(
     unsupported(`full-text scoring (a ${what} other than 1)`);
   if (weight >= 0 && weight <= most) return weight;
   return badArguments(what, `expected a number from 0 ${most === 1 ? 'to 1' : 'on'}`);
-}
-
-function readVector(outer: Words): Field['vector'] {
-  const algorithm = outer.choice('VECTOR', ['FLAT', 'HNSW']);
-  const words = new Words(outer.list(algorithm));
-  let element: VectorShape['element'] | undefined;
-  let metric: VectorShape['metric'] | undefined;
-  let dimensions: number | undefined;
-  const tuning = new Map<string, number>();
-  while (words.left > 0) {
-    const option = words.choice(algorithm, ['TYPE', 'DIM', 'DISTANCE_METRIC', ...VECTOR_TUNING]);
-    if (option === 'TYPE') element = words.choice(option, ELEMENT_TYPES);
-    else if (option === 'DIM') dimensions = words.integer(option, 1, MAX_DIMENSIONS);
-    else if (option === 'DISTANCE_METRIC') metric = words.choice(option, METRICS);
-    else tuning.set(option, words.number(option));
-  }
-  if (element === undefined || metric === undefined || dimensions === undefined)
-    return badArguments(algorithm, 'TYPE, DIM and DISTANCE_METRIC are required');
-  return { algorithm, element, dimensions, metric, tuning };
 }
 
 /**

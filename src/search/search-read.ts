@@ -1,4 +1,5 @@
 import { type FeatureLevel, FIFTH_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
+import type { SearchLimits } from '../keyspace/limits.ts';
 import { placeOf, stampOf } from '../keyspace/tables/write-order.ts';
 import { replyBytes } from '../resp/encoder.ts';
 import { parseDouble } from '../resp/numbers.ts';
@@ -49,6 +50,10 @@ export class SearchRead implements IndexRead<SearchPart> {
     this.timeout = this.request.options.timeout;
     this.queries = [this.request.options];
     this.unknownIndex = noSuchIndex(this.index);
+  }
+
+  configure(settings: SearchLimits): void {
+    this.request.configure(settings);
   }
 
   reply(index: SearchIndex, context: SearchContext): Reply {

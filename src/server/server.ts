@@ -54,6 +54,7 @@ import type { ProxyServerHost } from './proxy/server.ts';
 import { Exchange } from './pubsub/exchange.ts';
 import { Replication } from './replication/replication.ts';
 import { Cursors } from './search/cursors.ts';
+import { Lifetimes } from './search/lifetimes.ts';
 import { Sentinel } from './sentinel/sentinel.ts';
 import { Clients, clientIdBase } from './session/clients.ts';
 import { Complaints } from './session/complaints.ts';
@@ -103,6 +104,7 @@ export class Server
   readonly groups: Groups;
   readonly own: OwnCommands;
   readonly cursors: Cursors = new Cursors(this);
+  readonly lifetimes: Lifetimes = new Lifetimes(this);
   readonly demotion: Demotion;
   readonly reads: Reads;
   readonly backpressure: WriteBackpressure;

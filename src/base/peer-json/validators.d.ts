@@ -15,6 +15,7 @@ export type SchemaName =
   | 'groupIdentity'
   | 'partDetail'
   | 'searchPart'
+  | 'searchProfile'
   | 'aggregatePart'
   | 'hybridPart'
   | 'infoPart'

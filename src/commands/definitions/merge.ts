@@ -1,4 +1,4 @@
-import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { NEWEST_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { functionKey } from '../../lua/functions.ts';
 import type { Args } from '../../resp/args.ts';
@@ -83,12 +83,12 @@ export const mergeDefinitions: DataCommand = dataCommand<MergeRequest>({
       : { action, definitions };
   },
   run({ keyspace }, { action, definitions }): Reply {
-    // A member of release 0.3 cannot read an index with the options of a later one.
+    // A member of an older release cannot read an index with the options of a later one.
     const isTooNew = ({ item, stamp, value }: Definition): boolean =>
       item.startsWith(SEARCH_ITEM) &&
       !isDeletion(stamp) &&
       !isSearchItem(item, value, keyspace.level);
-    if (keyspace.level < FOURTH_LEVEL && definitions.some(isTooNew)) return MALFORMED_DEFINITIONS;
+    if (keyspace.level < NEWEST_LEVEL && definitions.some(isTooNew)) return MALFORMED_DEFINITIONS;
     const group = keyspace.slots?.state.self;
     if (group === undefined) return new ErrorReply('ERR this group is not sharded');
     for (const definition of definitions)

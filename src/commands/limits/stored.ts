@@ -4,6 +4,7 @@ import {
   type DataLimits,
   DEFAULT_LIMITS,
   DEFAULT_MODULE_LIMITS,
+  DEFAULT_SEARCH_LIMITS,
   HIGHEST_LIMITS,
 } from '../../keyspace/limits.ts';
 import { ErrorReply, OK } from '../../resp/reply.ts';
@@ -31,9 +32,11 @@ export function limitsOf({ programs }: Keyspace): DataLimits {
 
 /** `name=value,...`, as the log and snapshots hold limits. Values are capped. */
 export function formatLimits(limits: DataLimits): string {
-  // Level 2 does not know the limits of modules, and has their defaults.
+  // Earlier levels do not know the limits of modules or searches, and have their defaults.
   const names = NAMES.filter(
-    (name) => !(name in DEFAULT_MODULE_LIMITS) || limits[name] !== DEFAULT_LIMITS[name],
+    (name) =>
+      !(name in DEFAULT_MODULE_LIMITS || name in DEFAULT_SEARCH_LIMITS) ||
+      limits[name] !== DEFAULT_LIMITS[name],
   );
   return names.map((name) => `${name}=${Math.min(limits[name], HIGHEST_LIMITS[name])}`).join(',');
 }

@@ -1,7 +1,17 @@
-import { type FeatureLevel, FIRST_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
+import {
+  type FeatureLevel,
+  FIFTH_LEVEL,
+  FIRST_LEVEL,
+  SECOND_LEVEL,
+} from '../../base/feature-level.ts';
 import { NO_TERM, type Term } from '../../base/ids.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { areSameLimits, type DataLimits, DEFAULT_MODULE_LIMITS } from '../../keyspace/limits.ts';
+import {
+  areSameLimits,
+  type DataLimits,
+  DEFAULT_MODULE_LIMITS,
+  DEFAULT_SEARCH_LIMITS,
+} from '../../keyspace/limits.ts';
 import { Args } from '../../resp/args.ts';
 import { copyLimits, formatLimits, limitsOf, setDataLimits } from './stored.ts';
 
@@ -42,8 +52,10 @@ export class DataLimitsWatch {
   }
 
   get #wanted(): DataLimits {
-    return this.#level > SECOND_LEVEL
-      ? this.#checked
-      : { ...this.#checked, ...DEFAULT_MODULE_LIMITS };
+    return {
+      ...this.#checked,
+      ...(this.#level <= SECOND_LEVEL && DEFAULT_MODULE_LIMITS),
+      ...(this.#level < FIFTH_LEVEL && DEFAULT_SEARCH_LIMITS),
+    };
   }
 }

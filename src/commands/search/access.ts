@@ -29,6 +29,12 @@ export function requireRights({ rights }: RunContext, use: IndexUse, { prefixes 
 
 /** Undefined: there is no such index. */
 export function permittedIndex(context: RunContext, use: IndexUse): SearchIndex | undefined {
+  const index = checkedIndex(context, use);
+  index?.uses.noteAlone(context.now);
+  return index;
+}
+
+function checkedIndex(context: RunContext, use: IndexUse): SearchIndex | undefined {
   const index = indexesOf(context.keyspace).find(use.index);
   if (index !== undefined) requireRights(context, use, index.schema);
   return index;
@@ -40,8 +46,9 @@ export function permittedIndex(context: RunContext, use: IndexUse): SearchIndex 
  */
 export function currentIndex(context: RunContext, use: IndexUse): SearchIndex | undefined {
   const { keyspace, budget } = context;
-  const index = permittedIndex(context, use);
+  const index = checkedIndex(context, use);
   if (index === undefined) return undefined;
+  index.uses.noteShared(context.now);
   const { size, journal, history } = index.db;
   const name = resolveIndex(keyspace, use.index) ?? use.index;
   const definedAt = keyspace.programs.version(INDEX + name);

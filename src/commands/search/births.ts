@@ -5,6 +5,7 @@
 import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { storedText } from '../../keyspace/string/stored-text.ts';
+import { withInitialScan } from '../../search/alter.ts';
 import { resolveIndex } from '../../search/catalog.ts';
 import { INDEX } from '../../search/item-names.ts';
 import type { DataCommand } from '../command.ts';
@@ -34,7 +35,7 @@ export function noteDefinition(keyspace: Keyspace, name: string, text: string | 
   if (keyspace.level < FIFTH_LEVEL) return;
   const old = storedText(keyspace, INDEX + name);
   if (text === undefined) keyspace.programs.delete(BORN + name, 0);
-  else if (old === undefined || !text.startsWith(`${old.slice(0, -1)},`))
+  else if (old === undefined || !text.startsWith(`${withInitialScan(old).slice(0, -1)},`))
     keyspace.programs.set(BORN + name, '', 0);
 }
 

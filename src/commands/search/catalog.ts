@@ -1,13 +1,14 @@
 /** Changes the definitions of indexes and their aliases. */
 
-import type { FeatureLevel } from '../../base/feature-level.ts';
+import { type FeatureLevel, FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { isError } from '../../resp/reply.ts';
 import { catalogItems, ITEMS } from '../../search/catalog.ts';
 import { refuse, replying } from '../../search/errors.ts';
 import { ALIAS, INDEX, SEARCH_ITEM } from '../../search/item-names.ts';
 import { readSchema } from '../../search/schema.ts';
-import { keepText } from '../acl/stored-users.ts';
+import { forgetArrivals } from '../../search/unscanned.ts';
+import { keepText, storedText } from '../acl/stored-users.ts';
 import { scopeOf } from '../cross-group/scope.ts';
 import { areTexts } from '../cross-group/terms-check.ts';
 import { noteChange } from '../definitions/stamps.ts';
@@ -35,6 +36,13 @@ export function checkName(name: string, names: readonly string[], kind: string =
 /** Sets or deletes an item without stamping it. */
 export function putSearchItem(keyspace: Keyspace, item: string, text: string | undefined): void {
   if (item.startsWith(INDEX)) noteDefinition(keyspace, item.slice(INDEX.length), text);
+  if (keyspace.level >= FIFTH_LEVEL && item.startsWith(INDEX)) {
+    // The version of a definition says where SKIPINITIALSCAN begins, and groups may repeat one.
+    if (text !== undefined && storedText(keyspace, item) === text) return;
+    forgetArrivals(keyspace, item.slice(INDEX.length));
+    // The writes of one entry have an order only while there is a catalog.
+    if (!keyspace.programs.has(ITEMS)) keepText(keyspace, ITEMS, '[]', 0);
+  }
   const list = catalogItems(keyspace).filter((other) => other !== item);
   if (text === undefined) keyspace.programs.delete(item);
   else {

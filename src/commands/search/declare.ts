@@ -28,7 +28,9 @@ export function searchCommand<Request>({ read, run, ...facts }: Declaration<Requ
   });
 }
 
-/** The request of a command of release 0.3, which is read as it was then until feature level 4. */
+const OLDER_LEVELS: readonly FeatureLevel[] = [FOURTH_LEVEL, THIRD_LEVEL];
+
+/** The request of a command that each feature level reads by its own rules. */
 export class ByLevel<Request extends IndexRequest> implements IndexRequest {
   readonly index: string;
   readonly timeout: number;
@@ -38,20 +40,22 @@ export class ByLevel<Request extends IndexRequest> implements IndexRequest {
   constructor(read: (level: FeatureLevel) => Request) {
     this.#read = read;
     this.#newest = replying(() => read(NEWEST_LEVEL));
-    const known = isError(this.#newest) ? this.at(THIRD_LEVEL) : this.#newest;
+    let known = this.#newest;
+    for (const level of OLDER_LEVELS) if (isError(known)) known = this.at(level);
     this.index = isError(known) ? '' : known.index;
     this.timeout = isError(known) ? 0 : (known.timeout ?? 0);
   }
 
   at(level: FeatureLevel): Request | ErrorReply {
-    return level < FOURTH_LEVEL ? replying(() => this.#read(level)) : this.#newest;
+    return level < NEWEST_LEVEL ? replying(() => this.#read(level)) : this.#newest;
   }
 
   /** The error that all levels agree on, or null. */
   get error(): ErrorReply | null {
-    if (!isError(this.#newest)) return null;
-    const old = this.at(THIRD_LEVEL);
-    return isError(old) && old.text === this.#newest.text ? old : null;
+    const newest = this.#newest;
+    if (!isError(newest)) return null;
+    const agrees = (old: Request | ErrorReply): boolean => isError(old) && old.text === newest.text;
+    return OLDER_LEVELS.every((level) => agrees(this.at(level))) ? newest : null;
   }
 }
 

@@ -1,11 +1,13 @@
-import { type FeatureLevel, FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { type FeatureLevel, FIFTH_LEVEL, FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { checkPath, checkSyntax, pathRulesAt } from '../../keyspace/json/path-rules.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { typeName } from '../../keyspace/value.ts';
 import { OK, type Reply, SetReply } from '../../resp/reply.ts';
 import { readAddedFields, withFields } from '../../search/alter.ts';
 import { indexesOf } from '../../search/contents/indexes.ts';
 import { INDEX_EXISTS, refuse, UNKNOWN_INDEX } from '../../search/errors.ts';
 import { readSchema, type Schema } from '../../search/schema.ts';
+import { definedAt } from '../../search/unscanned.ts';
 import { unknownArgument, Words } from '../../search/words.ts';
 import { storedText } from '../acl/stored-users.ts';
 import type { DataCommand, RunContext } from '../command.ts';
@@ -29,6 +31,7 @@ import {
 import { levelledCommand, searchCommand } from './declare.ts';
 
 const MAX_ALL_FIELDS = 65_536;
+export const KEEP_DOCUMENTS = '_FORCEKEEPDOCS';
 
 function define(
   { keyspace, budget }: RunContext,
@@ -93,7 +96,7 @@ export const ftCreate: DataCommand = levelledCommand<{
   summary: 'Creates an index on hashes or JSON documents.',
   complexity: 'O(1), then O(N log N) in the background for N keys',
   syntax:
-    'index [ON <HASH | JSON>] [PREFIX count prefix [prefix ...]] [LANGUAGE language] [STOPWORDS count [word ...]] SCHEMA field [AS name] type [option ...]',
+    'index [ON <HASH | JSON>] [PREFIX count prefix [prefix ...]] [FILTER expression] [LANGUAGE language] [TEMPORARY seconds] [STOPWORDS count [word ...]] [SKIPINITIALSCAN] SCHEMA field [AS name] type [option ...]',
   read: ([index = '', ...words], level) => ({
     index,
     schema: withValidPaths(readSchema(words, level), level),
@@ -109,7 +112,7 @@ export const ftCreate: DataCommand = levelledCommand<{
   },
 });
 
-export const ftAlter: DataCommand = searchCommand<{ index: string; fields: readonly string[] }>({
+export const ftAlter: DataCommand = levelledCommand<{ index: string; fields: readonly string[] }>({
   name: 'ft.alter',
   kind: 'write',
   level: FOURTH_LEVEL,
@@ -120,7 +123,10 @@ export const ftAlter: DataCommand = searchCommand<{ index: string; fields: reado
   summary: 'Adds fields to an index.',
   complexity: 'O(1), then O(N log N) in the background for N keys',
   syntax: 'index SCHEMA ADD field [AS name] type [option ...]',
-  read: ([index = '', ...words]) => ({ index, fields: readAddedFields(new Words(words)) }),
+  read: ([index = '', ...words], level) => ({
+    index,
+    fields: readAddedFields(new Words(words), Math.max(level, FOURTH_LEVEL)),
+  }),
   run(context, { index, fields }) {
     const { keyspace } = context;
     const name = permittedName(context, { command: 'ft.alter', index });
@@ -133,16 +139,32 @@ export const ftAlter: DataCommand = searchCommand<{ index: string; fields: reado
   },
 });
 
-function readDrop(given: readonly string[]): IndexUse {
+interface Drop extends IndexUse {
+  /** Even those of a temporary index stay. The last step of a drop in batches says so. */
+  readonly keepsDocuments: boolean;
+}
+
+function readDrop(given: readonly string[], level: FeatureLevel): Drop {
   const words = new Words(given);
   const use = {
     command: 'ft.dropindex',
     index: words.next('the index'),
     writes: words.option('DD') !== undefined,
+    keepsDocuments: level >= FIFTH_LEVEL && words.option(KEEP_DOCUMENTS) !== undefined,
   };
   // redis-py sends an empty word in place of DD.
   words.option('');
   return words.left > 0 ? unknownArgument(words.next('DD')) : use;
+}
+
+/** As in Redis, the documents of a temporary index go with it, also without DD. */
+function useOfDrop({ keyspace }: RunContext, drop: Drop): IndexUse {
+  const isImplied = !drop.keepsDocuments && isTemporary(keyspace, drop.index);
+  return isImplied ? { ...drop, writes: true } : drop;
+}
+
+export function isTemporary(keyspace: Keyspace, index: string): boolean {
+  return (indexesOf(keyspace).find(index)?.schema.lifetime ?? null) !== null;
 }
 
 /** In a script or transaction. Elsewhere the client's node deletes them in batches. */
@@ -154,7 +176,19 @@ function deleteDocuments(context: RunContext, use: IndexUse): void {
   for (const document of keys.firstWhere(keys.size, isVisible)) db.delete(keys.text(document));
 }
 
-export const ftDropIndex: DataCommand = searchCommand<IndexUse>({
+function dropIndex(context: RunContext, drop: Drop): Reply {
+  const { keyspace, budget } = context;
+  const use = useOfDrop(context, drop);
+  const name = permittedName(context, use);
+  const aliases = aliasesOf(context, name);
+  budget.spendSteps((1 + aliases.length) * CHANGE_STEPS);
+  if (use.writes === true) deleteDocuments(context, use);
+  for (const alias of aliases) changeItem(keyspace, ALIAS + alias, undefined);
+  changeItem(keyspace, INDEX + name, undefined);
+  return OK;
+}
+
+export const ftDropIndex: DataCommand = levelledCommand<Drop>({
   name: 'ft.dropindex',
   kind: 'write',
   arity: -2,
@@ -168,33 +202,46 @@ export const ftDropIndex: DataCommand = searchCommand<IndexUse>({
   complexity: 'O(1), or O(N) with DD for N documents',
   syntax: 'index [DD]',
   read: readDrop,
-  run(context, use) {
-    const { keyspace, budget } = context;
-    const name = permittedName(context, use);
-    const aliases = aliasesOf(context, name);
-    budget.spendSteps((1 + aliases.length) * CHANGE_STEPS);
-    if (use.writes === true) deleteDocuments(context, use);
-    for (const alias of aliases) changeItem(keyspace, ALIAS + alias, undefined);
-    changeItem(keyspace, INDEX + name, undefined);
-    return OK;
-  },
+  run: dropIndex,
+});
+
+/** The leader's entry for a temporary index. Another may have taken the name while it was on its way. */
+export const expireIndex: DataCommand = searchCommand<Drop & { readonly version: number }>({
+  name: 'raft.index-expire',
+  kind: 'write',
+  level: FIFTH_LEVEL,
+  arity: -3,
+  flags: ['write'],
+  usesIndex: 'definition',
+  effect: results,
+  event: 'del',
+  since: '0.5.0',
+  summary: 'Drops a temporary index, if its definition still has this version.',
+  complexity: 'O(N) for N documents',
+  syntax: 'version index [_FORCEKEEPDOCS]',
+  read: ([version, ...words]) => ({ ...readDrop(words, FIFTH_LEVEL), version: Number(version) }),
+  run: (context, drop) =>
+    definedAt(context.keyspace, drop.index) === drop.version ? dropIndex(context, drop) : OK,
 });
 
 /** The first step of FT.DROPINDEX DD in batches. */
-export const dropCheck: DataCommand = searchCommand<IndexUse>({
+export const dropCheck: DataCommand = levelledCommand<Drop>({
   name: 'raft.index-drop-check',
   kind: 'read',
   arity: -2,
   flags: ['readonly'],
   usesIndex: 'definition',
   since: '0.3.0',
-  summary: "Returns an index's name, type of keys and prefixes, if the user may drop it.",
+  summary:
+    "Returns an index's name, type of keys and the prefixes to delete, if the user may drop it.",
   complexity: 'O(1)',
   syntax: 'index [DD]',
   read: readDrop,
-  run(context, use) {
+  run(context, drop) {
+    const use = useOfDrop(context, drop);
     const { on, prefixes } = permittedIndex(context, use)?.schema ?? refuse(UNKNOWN_INDEX);
-    return [permittedName(context, use), on === 'HASH' ? 'hash' : 'ReJSON-RL', ...prefixes];
+    const doomed = use.writes === true || context.keyspace.level < FIFTH_LEVEL ? prefixes : [];
+    return [permittedName(context, use), on === 'HASH' ? 'hash' : 'ReJSON-RL', ...doomed];
   },
 });
 

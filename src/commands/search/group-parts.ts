@@ -24,6 +24,7 @@ import { bringUpToDate, currentIndex } from './access.ts';
 import { catalogVersion, resolveIndex } from './catalog.ts';
 import { type ByLevel, levelledCommand } from './declare.ts';
 import { indexRead } from './reads.ts';
+import { configure, ownSettings } from './settings.ts';
 
 /** For each query of a command. Null: its scores are not used. */
 export type QueryStatistics = readonly (Statistics | null)[];
@@ -41,7 +42,7 @@ function readPart([head = '', ...words]: readonly string[], level: FeatureLevel)
   const [, command = head, json] = (level >= FOURTH_LEVEL && /^(\S+) (.*)$/s.exec(head)) || [];
   const wantsStatistics = level >= FOURTH_LEVEL && head === 'ft.info' && words.length > 1;
   const read = wantsStatistics
-    ? indexRead(words[1] as string, words.slice(2))
+    ? indexRead(words[1] as string, words.slice(2), level)
     : indexRead(command, words, level);
   if (json !== undefined) {
     const given = readPeerJson<QueryStatistics>('queryStatistics', json);
@@ -55,9 +56,11 @@ function readPart([head = '', ...words]: readonly string[], level: FeatureLevel)
 function answer(context: RunContext, { read, wantsStatistics }: Part): object | null {
   const index = currentIndex(context, read);
   if (index === undefined) return null;
+  configure(read, context.keyspace);
   const head = {
     name: resolveIndex(context.keyspace, read.index) ?? '',
     definition: index.definition,
+    settings: read.configure && ownSettings(context.keyspace),
   };
   const own = (isWanted: (query: QueryOptions) => boolean): QueryStatistics =>
     read.queries.map((query) =>
@@ -104,7 +107,9 @@ export function lastChangeOf(context: RunContext, request: IndexPart): number {
   );
 }
 
-function lastChangeFor(context: RunContext, index: SearchIndex, { queries }: IndexRead): number {
+function lastChangeFor(context: RunContext, index: SearchIndex, read: IndexRead): number {
+  const { queries } = read;
+  configure(read, context.keyspace);
   if (queries.length === 0 || queries.some(showsScores)) return index.changedAt;
   const filters = queries.map((query) => new Matches(index, query, context).query.filter);
   return lastMatchingChange(index, { kind: 'or', parts: filters });

@@ -1,11 +1,13 @@
 /** What the client's node sends to the groups for a command on an index, and how their parts become one. */
 
 import { Malformed, readPeerJson, type SchemaName } from '../../base/peer-json/read.ts';
+import { DEFAULT_SEARCH_LIMITS, type SearchLimits } from '../../keyspace/limits.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import { refuse, replying } from '../../search/errors.ts';
 import type { IndexRead } from '../../search/index-read.ts';
 import { sumOfStatistics } from '../../search/query/statistics.ts';
 import { readSchema } from '../../search/schema.ts';
+import { maximum } from '../../search/settings.ts';
 import { indexPart, type QueryStatistics } from './group-parts.ts';
 import { indexRead } from './reads.ts';
 
@@ -18,6 +20,8 @@ export const STATISTICS_CHANGED: ErrorReply = new ErrorReply(
 interface Answer {
   readonly name: string;
   readonly definition: string;
+  /** Absent: the defaults. */
+  readonly settings?: SearchLimits;
   readonly statistics?: QueryStatistics;
 }
 
@@ -77,8 +81,31 @@ export function mergeParts(
     if (given?.areChecked === true && areStale(read, given, replies)) return STATISTICS_CHANGED;
     const fields = readPeerJson<string[]>('texts', definition);
     if (fields instanceof Malformed) refuse(`ERR ${fields.describe("a group's index definition")}`);
+    read.configure?.(commonSettings(read, answers));
     return read.merge({ name, schema: readSchema(fields) }, answers);
   });
+}
+
+/** Each group has applied its own. They must agree on what the query means, and the lowest maximum holds. */
+function commonSettings({ queries }: IndexRead, answers: readonly Answer[]): SearchLimits {
+  const all = answers.map(({ settings }) => settings ?? DEFAULT_SEARCH_LIMITS);
+  const differs = (name: keyof SearchLimits): boolean =>
+    new Set(all.map((one) => one[name])).size > 1;
+  if (differs('searchDefaultDialect') && queries.some(({ hasOwnDialect }) => !hasOwnDialect))
+    refuse(settingsDiffer('search-default-dialect'));
+  if (differs('searchMinPrefix') && queries.some(({ text }) => text !== '*' && text.includes('*')))
+    refuse(settingsDiffer('search-min-prefix'));
+  const lowest = (name: keyof SearchLimits): number =>
+    Math.min(...all.map((one) => maximum(one[name])));
+  return {
+    ...(all[0] ?? DEFAULT_SEARCH_LIMITS),
+    searchMaxSearchResults: lowest('searchMaxSearchResults'),
+    searchMaxAggregateResults: lowest('searchMaxAggregateResults'),
+  };
+}
+
+function settingsDiffer(parameter: string): string {
+  return `TRYAGAIN the leaders of the groups differ in ${parameter}. Give all nodes the same value`;
 }
 
 function areStale(

@@ -1,8 +1,14 @@
-import { type FeatureLevel, FOURTH_LEVEL, NEWEST_LEVEL } from '../../base/feature-level.ts';
+import {
+  type FeatureLevel,
+  FIFTH_LEVEL,
+  FOURTH_LEVEL,
+  NEWEST_LEVEL,
+} from '../../base/feature-level.ts';
 import { Aggregation } from '../../search/aggregate/aggregation.ts';
 import { HybridSearch } from '../../search/hybrid/hybrid-search.ts';
 import type { IndexRead } from '../../search/index-read.ts';
 import { InfoRead } from '../../search/info-read.ts';
+import { ProfileRead } from '../../search/profile/profile-read.ts';
 import { SearchRead } from '../../search/search-read.ts';
 import { TagValuesRead } from '../../search/tag-values.ts';
 
@@ -24,6 +30,7 @@ export function indexRead(
   level: FeatureLevel = NEWEST_LEVEL,
 ): IndexRead {
   const name = command.toLowerCase();
+  if (name === 'ft.profile' && level >= FIFTH_LEVEL) return new ProfileRead(words);
   const reader = level >= FOURTH_LEVEL || name === 'ft.info' ? READERS.get(name) : undefined;
   return reader === undefined ? new SearchRead(words, level) : reader(words, level);
 }

@@ -1,4 +1,4 @@
-import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { FIFTH_LEVEL, FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { indexesOf } from '../../search/contents/indexes.ts';
 import { refuse } from '../../search/errors.ts';
@@ -16,7 +16,9 @@ import {
   ftDropIndex,
   ftList,
 } from './definition-commands.ts';
+import { ftExplain, ftExplainCli } from './explain-commands.ts';
 import { indexRead } from './reads.ts';
+import { configure } from './settings.ts';
 
 /** The facts that commands on the contents of an index share. */
 const ON_CONTENTS = { kind: 'read', flags: ['readonly'], usesIndex: 'contents', run } as const;
@@ -25,6 +27,7 @@ const ON_CONTENTS = { kind: 'read', flags: ['readonly'], usesIndex: 'contents', 
 function run(context: RunContext, read: IndexRead): Reply {
   requireAllKeys(context.keyspace, read.command.toUpperCase());
   const index = currentIndex(context, read) ?? refuse(read.unknownIndex);
+  configure(read, context.keyspace);
   return indexesOf(context.keyspace).workspace.run(() => read.reply(index, context));
 }
 
@@ -66,6 +69,18 @@ const ftHybrid: DataCommand = searchCommand({
   read: (words) => indexRead('ft.hybrid', words),
 });
 
+const ftProfile: DataCommand = searchCommand({
+  ...ON_CONTENTS,
+  name: 'ft.profile',
+  level: FIFTH_LEVEL,
+  arity: -5,
+  since: '8.0.0',
+  summary: 'Runs a search, and adds the matches and times of its conditions and stages.',
+  complexity: 'That of the search, and of each of its conditions alone',
+  syntax: 'index <SEARCH | AGGREGATE | HYBRID> [LIMITED] QUERY query [arg ...]',
+  read: (words) => indexRead('ft.profile', words),
+});
+
 const ftInfo: DataCommand = levelledCommand({
   ...ON_CONTENTS,
   name: 'ft.info',
@@ -96,6 +111,9 @@ export const searchCommands: readonly Command[] = [
   ftSearch,
   ftAggregate,
   ftHybrid,
+  ftProfile,
+  ftExplain,
+  ftExplainCli,
   ftInfo,
   ftTagVals,
   ftDropIndex,

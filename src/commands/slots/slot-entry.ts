@@ -2,7 +2,6 @@ import { unreachable } from '../../base/assert.ts';
 import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { applyMovedKeys } from '../../keyspace/transfer/moved-keys.ts';
 import { Args } from '../../resp/args.ts';
 import { encodeCommand } from '../../resp/command-encoder.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
@@ -52,8 +51,8 @@ import { SLOT_LOCKED } from '../cross-group/scope.ts';
 import { stampAnew } from '../definitions/merge.ts';
 import { addMissedMoves, forgetAncestry, inherit, settleMissedMoves } from '../feed/ancestry.ts';
 import { voidPosition } from '../follow/state.ts';
-import { limitsOf } from '../limits/stored.ts';
 import { entryExclusion } from '../load/exclusions.ts';
+import { applyPiece } from '../search/moved-documents.ts';
 import { learnsRules, RULES_CHANGED, setPlacement, setRulesAlone } from './placement-entry.ts';
 
 /** What a leader appends to change its group's {@link SlotState}. Stored in logs as JSON. */
@@ -343,7 +342,7 @@ function storePiece(keyspace: Keyspace, before: SlotState, piece: Piece, keys: B
     if (refusal !== null) return refusal;
     const belongs = (key: string, db: number): boolean =>
       rangeAt(piece.slots, keyspace.database(db).slotOf(key)) !== undefined;
-    if (!applyMovedKeys(keyspace, keys, limitsOf(keyspace), belongs)) {
+    if (!applyPiece(keyspace, keys, belongs)) {
       const { state: begun } = receive(before, { ...piece, isLast: false }, () => false);
       store(keyspace, dropArrival(begun, piece), { kind: 'piece', piece });
       return MALFORMED;

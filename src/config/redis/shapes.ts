@@ -61,7 +61,7 @@ export function warned(parameter: Parameter, unsupported: string): Parameter {
 export function refused(
   parameter: Parameter,
   alternative: string,
-  more: Pick<NonNullable<Parameter['only']>, 'also' | 'wasAccepted'> = {},
+  more: Pick<NonNullable<Parameter['only']>, 'also' | 'orHigher' | 'wasAccepted'> = {},
 ): Parameter {
   const reason = `${parameter.name} is not supported: ${alternative}`;
   // The default of a parameter is one of its values.

@@ -21,7 +21,7 @@ import type { Writer } from './writer.ts';
 export const ITEM_END = 0;
 export const ITEM_UNSIGNED = 2;
 export const ITEM_FLOAT = 3;
-const ITEM_DOUBLE = 4;
+export const ITEM_DOUBLE = 4;
 export const ITEM_STRING = 5;
 
 /** An id has nine of these, six bits each, then the encoding version. */

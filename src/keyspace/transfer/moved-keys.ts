@@ -1,4 +1,4 @@
-import { type FeatureLevel, FIRST_LEVEL } from '../../base/feature-level.ts';
+import { type FeatureLevel, FIFTH_LEVEL, FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../keyspace.ts';
 import type { DataLimits } from '../limits.ts';
 import { buildValue, builtValue, demandLevel } from '../rdb/build.ts';
@@ -21,6 +21,8 @@ const DELETION = 2;
 const DEADLINE = 3;
 /** A patch of a large value follows, as a string. */
 const PATCH = 4;
+/** From level 5 on: the name of an index with SKIPINITIALSCAN follows, which has seen a write of the key. */
+const SEEN = 5;
 
 /** A deadline of 2^63 - 1 is stored as the next double, which has no i64. */
 const LAST_DEADLINE: bigint = 2n ** 63n - 1n;
@@ -78,6 +80,12 @@ export class MovedKeys {
     this.level = Math.max(this.level, BY_PATCH_TYPE[patch[0] as number]?.level ?? FIRST_LEVEL);
   }
 
+  seenBy(key: string, index: string): void {
+    this.#begin(SEEN, 0, key);
+    this.#writer.text(index);
+    this.level = Math.max(this.level, FIFTH_LEVEL);
+  }
+
   #begin(kind: number, db: number, key: string): void {
     this.#writer.byte(kind);
     this.#writer.length(db);
@@ -92,6 +100,7 @@ export function applyMovedKeys(
   limits: DataLimits,
   accepts: (key: string, db: number) => boolean,
   now: number = keyspace.clock,
+  seenBy?: (key: string, index: string) => void,
 ): boolean {
   const reader = new Reader(bytes, 0, bytes.length, new Allowance());
   const context = { hash: keyspace.hash, now, limits, level: keyspace.level };
@@ -110,6 +119,7 @@ export function applyMovedKeys(
         else db.set(key, value);
       } else if (kind === DELETION) db.delete(key);
       else if (kind === DEADLINE) db.expireAt(key, Number(reader.int64()), 0);
+      else if (kind === SEEN && seenBy && context.level >= FIFTH_LEVEL) seenBy(key, reader.text());
       else demand(kind === PATCH && applyPatch(db, key, reader.bytes(), context), 'a bad patch');
     }
     return true;

@@ -1,3 +1,5 @@
+import { FOURTH_LEVEL, NEWEST_LEVEL } from '../../base/feature-level.ts';
+import { INDEXES } from '../../commands/follow/skipped.ts';
 import { ALIAS, INDEX } from '../../commands/search/catalog.ts';
 import {
   applyChange,
@@ -6,17 +8,18 @@ import {
   changeOf,
   changeOfNote,
   checkDatabase,
+  checkLevel,
   readChange,
 } from '../../commands/search/replication/changes.ts';
 import { noteIn, noteOf } from '../../commands/search/replication/notes.ts';
 import { Malformed } from '../../keyspace/rdb/malformed.ts';
-import { ModuleReader } from '../../keyspace/rdb/module.ts';
 import type { RdbModule } from '../../keyspace/rdb/rdb-value.ts';
 import type { Args } from '../../resp/args.ts';
 import { isError } from '../../resp/reply.ts';
 import { unsupported as refuseFeature, replying } from '../../search/errors.ts';
 import { type Leniency, type Place, printable, quoted, unsupported } from '../problem.ts';
-import { readSavedIndexes } from './redisearch.ts';
+import { readSavedIndexes, type SavedIndex, type UnreadIndex } from './redisearch.ts';
+import { SavedItems } from './saved-items.ts';
 
 export const REDISEARCH = 'ft_index0';
 /** What else search modules keep beside the keys. */
@@ -67,23 +70,33 @@ export class FileCatalog implements Catalog {
 
   takeRediSearch({ items, version }: RdbModule, place: Place): void {
     try {
-      for (const { name, definition, aliases, hasSynonyms } of readSavedIndexes(
-        new ModuleReader(items),
-        version,
-      )) {
-        const what = `the search index ${quoted(name)}`;
-        this.#apply(place, what, () =>
-          hasSynonyms
-            ? refuseFeature('FT.SYNUPDATE')
-            : changeOf(['FT.CREATE', name, ...definition]),
-        );
-        for (const alias of aliases)
-          this.#apply(place, what, () => changeOf(['FT.ALIASADD', alias, name]));
-      }
+      for (const index of readSavedIndexes(new SavedItems(items), version))
+        this.#takeSaved(index, place);
     } catch (error) {
       if (!(error instanceof Malformed)) throw error;
       this.refuse(place, `the search indexes in this file (found ${printable(error.message)})`);
     }
+  }
+
+  #takeSaved(index: SavedIndex | UnreadIndex, place: Place): void {
+    const what =
+      index.name === null
+        ? 'some search indexes in this file'
+        : `the search index ${quoted(index.name)}`;
+    if ('found' in index) {
+      this.refuse(place, `${what} (found ${printable(index.found)})`, index.name ?? what);
+      return;
+    }
+    const { name, definition, aliases, hasSynonyms } = index;
+    this.#apply(
+      place,
+      what,
+      () =>
+        hasSynonyms ? refuseFeature('FT.SYNUPDATE') : changeOf(['FT.CREATE', name, ...definition]),
+      name,
+    );
+    for (const alias of aliases)
+      this.#apply(place, what, () => changeOf(['FT.ALIASADD', alias, name]));
   }
 
   /** A command that is about indexes. */
@@ -108,19 +121,26 @@ export class FileCatalog implements Catalog {
       if (!this.items.has(INDEX + this.get(ALIAS + alias))) this.items.delete(ALIAS + alias);
   }
 
-  refuse(place: Place, what: string): void {
+  /** `name` is what a list of the things that were left out calls it. */
+  refuse(place: Place, what: string, name: string = what): void {
     if (this.#leniency.ignoresIndexes === true) return;
     unsupported(
       this.#leniency,
       place,
       what,
       ', and a server with replica-search-indexes no takes only the keys',
+      { db: INDEXES, name, type: 'search index' },
     );
   }
 
-  #apply(place: Place, what: string, read: () => CatalogChange): void {
+  #apply(place: Place, what: string, read: () => CatalogChange, name?: string): void {
     if (this.#leniency.ignoresIndexes === true) return;
-    const outcome = replying(() => applyChange(this, read()));
-    if (isError(outcome)) this.refuse(place, `${what} (${printable(outcome.text)})`);
+    const outcome = replying(() => {
+      const change = read();
+      // Below level 4 an import refuses all indexes at once.
+      checkLevel(change, Math.max(FOURTH_LEVEL, this.#leniency.level ?? NEWEST_LEVEL));
+      applyChange(this, change);
+    });
+    if (isError(outcome)) this.refuse(place, `${what} (${printable(outcome.text)})`, name);
   }
 }

@@ -1,5 +1,6 @@
 import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { Budget } from '../../budget/budget.ts';
+import type { SearchLimits } from '../../keyspace/limits.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
 import type { SearchContext } from '../context.ts';
@@ -8,8 +9,9 @@ import type { IndexHead, IndexRead } from '../index-read.ts';
 import { Matches } from '../query/matches.ts';
 import type { QueryOptions } from '../query/options.ts';
 import type { Schema } from '../schema.ts';
+import { maximum } from '../settings.ts';
 import { Pipeline, type PipelinePart } from './pipeline.ts';
-import { Plan } from './plan.ts';
+import { Plan, type RowLimit } from './plan.ts';
 import { Properties, SCORE } from './properties.ts';
 import { malformed } from './reducers/accumulator.ts';
 import { aggregateReply, rowReplies } from './reply.ts';
@@ -39,6 +41,7 @@ export class Aggregation implements IndexRead<AggregatePart> {
   readonly queries: readonly QueryOptions[];
   readonly unknownIndex: string;
   readonly #request: AggregateRequest;
+  #rows: RowLimit | null = null;
 
   constructor(words: readonly string[]) {
     const request = new AggregateRequest(words);
@@ -48,6 +51,11 @@ export class Aggregation implements IndexRead<AggregatePart> {
     this.timeout = request.query.timeout;
     this.queries = [request.query];
     this.unknownIndex = `No such index ${excerpt(request.index)}`;
+  }
+
+  configure(settings: SearchLimits): void {
+    this.#request.query.configure(settings);
+    this.#rows = { most: maximum(settings.searchMaxAggregateResults), settings };
   }
 
   reply(index: SearchIndex, context: SearchContext): Reply {
@@ -105,7 +113,8 @@ export class Aggregation implements IndexRead<AggregatePart> {
       const keys = slots.map((slot) => ({ slot, direction: 1 }));
       plan.steps.push({ kind: 'arrange', keys, offset: 0, limit, isNearest: true });
     }
-    plan.addAll(this.#request.steps, budget);
+    plan.addAll(this.#request.steps, budget, this.#rows);
+    if (this.#rows !== null && this.#request.cursor === null) plan.cutAt(this.#rows);
     return plan;
   }
 

@@ -1,4 +1,5 @@
 import { unreachable } from '../../base/assert.ts';
+import { recorded } from '../profile/recorder.ts';
 import { Grouping } from './grouping.ts';
 import type { ArrangeStep, Plan, Step } from './plan.ts';
 import { byPosition, type Row, type Run } from './row.ts';
@@ -56,12 +57,12 @@ export class Pipeline {
     const writer = new WireWriter(this.#run.meter);
     let rows: WireRow[];
     if (cut?.kind === 'group')
-      rows = this.#grouped(new Grouping(cut, this.#run), before)
-        .save()
-        .map((bucket) => writer.row(bucket));
+      rows = recorded(this.#run.recorder, stageOf(cut), () =>
+        this.#grouped(new Grouping(cut, this.#run), before).save(),
+      ).map((bucket) => writer.row(bucket));
     else if (cut?.kind === 'arrange') {
       const front = { ...cut, offset: 0, limit: cut.offset + cut.limit };
-      rows = sendRows(this.#arranged(front, before), inputs.length, this.#run, writer);
+      rows = sendRows(this.#through([front], before), inputs.length, this.#run, writer);
     } else rows = sendRows(before, inputs.length, this.#run, writer);
     return { matches: count, dropped: this.#dropped, rows };
   }
@@ -95,19 +96,26 @@ export class Pipeline {
   }
 
   #through(steps: readonly Step[], first: Iterable<Row>): Iterable<Row> {
-    return steps.reduce((rows: Iterable<Row>, step) => {
-      switch (step.kind) {
-        case 'apply':
-        case 'filter':
-          return this.#evaluated(step, rows);
-        case 'group':
-          return this.#bucketRows(this.#grouped(new Grouping(step, this.#run), rows));
-        case 'arrange':
-          return this.#arranged(step, rows);
-        default:
-          return unreachable(step);
-      }
-    }, first);
+    const { recorder } = this.#run;
+    return steps.reduce(
+      (rows: Iterable<Row>, step) =>
+        recorder?.lazy(stageOf(step), () => this.#step(step, rows)) ?? this.#step(step, rows),
+      first,
+    );
+  }
+
+  #step(step: Step, rows: Iterable<Row>): Iterable<Row> {
+    switch (step.kind) {
+      case 'apply':
+      case 'filter':
+        return this.#evaluated(step, rows);
+      case 'group':
+        return this.#bucketRows(this.#grouped(new Grouping(step, this.#run), rows));
+      case 'arrange':
+        return this.#arranged(step, rows);
+      default:
+        return unreachable(step);
+    }
   }
 
   *#evaluated(
@@ -160,4 +168,10 @@ export class Pipeline {
       yield { ...row, cells: [...row.cells] };
     }
   }
+}
+
+/** What FT.PROFILE calls a step. */
+function stageOf(step: Step): string {
+  if (step.kind === 'arrange') return step.keys.length > 0 ? 'Sorter' : 'Pager/Limiter';
+  return { apply: 'Projector', filter: 'Filter', group: 'Grouper' }[step.kind];
 }

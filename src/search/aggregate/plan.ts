@@ -1,6 +1,8 @@
 import { unreachable } from '../../base/assert.ts';
 import type { Budget } from '../../budget/budget.ts';
+import type { SearchLimits } from '../../keyspace/limits.ts';
 import { excerpt, refuse } from '../errors.ts';
+import { limitedCount, MOST_RESULTS } from '../settings.ts';
 import { compile, type Evaluator, leastSteps } from './expression/evaluator.ts';
 import { type GroupStep, REDUCE_STEPS } from './grouping.ts';
 import { type Input, Properties } from './properties.ts';
@@ -30,6 +32,12 @@ export type Step =
   | GroupStep
   | ArrangeStep;
 
+/** What the settings allow a command. */
+export interface RowLimit {
+  readonly most: number;
+  readonly settings: SearchLimits;
+}
+
 /** The steps of an aggregation, with slots in place of names. It depends on the schema, but not on data. */
 export class Plan {
   readonly steps: Step[] = [];
@@ -56,14 +64,19 @@ export class Plan {
     return rowsTakenBy(this.steps.find(({ kind }) => kind !== 'apply' && kind !== 'filter'));
   }
 
-  addAll({ list, isCountOnly, bytes }: Steps, budget: Budget): void {
+  addAll({ list, isCountOnly, bytes }: Steps, budget: Budget, rows: RowLimit | null): void {
     budget.spendSteps(bytes * STEPS_PER_BYTE);
     budget.spendBytes(bytes * BYTES_PER_BYTE);
     for (const step of list) {
       if (step.kind !== 'arrange') this.#add(step);
       else if (isCountOnly) this.steps.push({ kind: 'arrange', keys: [], offset: 0, limit: 0 });
-      else this.#arrange(step);
+      else this.#arrange(step, rows);
     }
+  }
+
+  /** Ends the result after so many rows. */
+  cutAt({ most }: RowLimit): void {
+    if (most < MOST_RESULTS) this.steps.push({ kind: 'arrange', keys: [], offset: 0, limit: most });
   }
 
   #add(step: Exclude<StepSyntax, ArrangeSyntax>): void {
@@ -115,14 +128,16 @@ export class Plan {
     this.properties = after;
   }
 
-  #arrange({ keys, offset, limit }: ArrangeSyntax): void {
+  #arrange({ keys, offset, limit }: ArrangeSyntax, rows: RowLimit | null): void {
     const named = keys?.map(({ name, direction }) => ({
       slot:
         this.properties.find(name) ??
         refuse(`Property \`${excerpt(name)}\` not loaded nor in schema`),
       direction,
     }));
-    this.steps.push({ kind: 'arrange', keys: named ?? [], offset, limit: limit || SORTED_ROWS });
+    const page = { offset, limit: limit || SORTED_ROWS };
+    if (rows !== null) page.limit = limitedCount(page, limit > 0, rows.most, rows.settings);
+    this.steps.push({ kind: 'arrange', keys: named ?? [], ...page });
   }
 }
 

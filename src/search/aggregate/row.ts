@@ -1,4 +1,5 @@
 import type { Prng } from '../../base/prng.ts';
+import type { Recorder } from '../profile/recorder.ts';
 import type { RowMeter } from './row-meter.ts';
 import type { Cell } from './values.ts';
 
@@ -21,6 +22,7 @@ export interface Row extends Position {
 export interface Run {
   readonly meter: RowMeter;
   readonly random: Prng;
+  readonly recorder?: Recorder | undefined;
   /** Returns a property of a row, which it may first have to read from the document. */
   cell(row: Row, slot: number): Cell;
 }

@@ -41,6 +41,7 @@ export class DocumentRun implements Run {
   readonly #documents: Int32Array;
   readonly #inputs: readonly (Input | null)[];
   readonly #dialect: number;
+  readonly recorder: Run['recorder'];
   /** The scores or distances of all documents, by their input. */
   readonly #numbers: Map<Input, Float64Array> = new Map();
   #terms: Map<number, string[]> | null = null;
@@ -62,6 +63,7 @@ export class DocumentRun implements Run {
     this.#matches = source.matches;
     this.#documents = source.documents;
     this.#dialect = source.dialect;
+    this.recorder = context.recorder;
     this.#inputs = inputs;
   }
 

@@ -102,7 +102,7 @@ class Indexes {
     const old = this.#byName.get(name);
     if (old?.definition === definition && old?.isObsolete !== true) return false;
     if (definition === undefined) this.#byName.delete(name);
-    else this.#byName.set(name, new SearchIndex(this.#keyspace, definition));
+    else this.#byName.set(name, new SearchIndex(this.#keyspace, definition, name, old?.uses));
     old?.footprint.countIn(null);
     this.#byName.get(name)?.footprint.countIn(this.memory);
     this.#table = null;

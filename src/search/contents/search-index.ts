@@ -26,7 +26,9 @@ import { Footprint } from './footprint.ts';
 import { KeyScan } from './key-scan.ts';
 import { LargeFields } from './large-fields.ts';
 import { documentLimit, UNLIMITED } from './limits.ts';
+import { Membership } from './membership.ts';
 import { Prefixes } from './prefixes.ts';
+import { Uses } from './uses.ts';
 
 /** With more changed keys waiting, the index is built anew. */
 const MAX_CHANGED_KEYS = 250_000;
@@ -35,6 +37,8 @@ const FEW_DOCUMENTS = 100;
 const MANY_DOCUMENTS = 10_000;
 /** Added to the state of a document with a value that does not fit its field. No query finds it. */
 const FAILED = 0x8000;
+/** Added instead for a key that the FILTER rejects. It is kept only for the deadlines of its fields. */
+const REJECTED: number = 2 * FAILED;
 /** Bytes in the tables for each document, besides its key and values. */
 const DOCUMENT_WEIGHT = 50;
 /** Bytes of the smallest tables of a field, and of a field with vectors. */
@@ -52,7 +56,10 @@ export class SearchIndex implements Meter {
   weight = 0;
   readonly #emptyWeight: number;
   readonly footprint: Footprint;
+  readonly name: string;
   readonly definition: string;
+  readonly uses: Uses;
+  readonly #membership: Membership;
   readonly schema: Schema;
   readonly prefixes: Prefixes;
   readonly db: Database;
@@ -102,10 +109,14 @@ export class SearchIndex implements Meter {
   changedAt: number;
   #unseenUpTo: number;
 
-  constructor(keyspace: Keyspace, definition: string) {
+  constructor(keyspace: Keyspace, definition: string, name = '', uses: Uses = new Uses()) {
+    this.name = name;
+    this.uses = uses;
+    uses.noteShared(keyspace.clock);
     this.#keyspace = keyspace;
     this.definition = definition;
     this.schema = readSchema(JSON.parse(definition), keyspace.level);
+    this.#membership = new Membership(keyspace, name, this.schema);
     this.prefixes = new Prefixes(this.schema.prefixes);
     this.#hasWords = this.schema.hasFullText && [...this.schema.fields.values()].some(isFullText);
     this.db = keyspace.database(0);
@@ -124,6 +135,7 @@ export class SearchIndex implements Meter {
   /** Whether it must be replaced by a new one. */
   get isObsolete(): boolean {
     if (this.#hasOverflowed || this.#keyspace.database(0).pages !== this.#pages) return true;
+    if (this.#membership.isOutdated) return true;
     if (this.keys.size < FEW_DOCUMENTS && this.keys.lastId > MANY_DOCUMENTS) return true;
     if (
       this.schema.hasFullText !== this.#keyspace.level >= FOURTH_LEVEL &&
@@ -312,7 +324,12 @@ export class SearchIndex implements Meter {
   }
 
   #countServed(state: number, more: number): void {
-    if (state === 0 || this.#served.slots?.serves((state % FAILED) - 1) === false) return;
+    if (
+      state === 0 ||
+      state >= REJECTED ||
+      this.#served.slots?.serves((state % FAILED) - 1) === false
+    )
+      return;
     if (state < FAILED) this.#served.documents += more;
     else this.#served.failures += more;
   }
@@ -342,14 +359,18 @@ export class SearchIndex implements Meter {
   #update(key: string): void {
     const { db, schema } = this;
     this.#latestClock = Math.max(this.#latestClock, db.goneBy);
-    const document = documentOf(schema, db.peek(key));
+    const found = documentOf(schema, db.peek(key));
+    const isWhole = found !== undefined && (!db.isForeign(key) || isComplete(found));
+    const verdict = isWhole ? this.#membership.judge(key, found) : null;
+    const document = verdict === 'fails' ? undefined : found;
     const id = document === undefined ? this.keys.find(key) : this.keys.intern(key);
     if (id === NONE) return;
     this.changedAt = this.#keyspace.index;
-    const isReadable = document !== undefined && (!db.isForeign(key) || isComplete(document));
+    const isReadable = document !== undefined && verdict === 'passes';
+    if (isReadable && !this.isBuilding) this.uses.noteAlone(this.#keyspace.clock);
     if (this.#costly.size > 0) this.#costly.delete(key);
     if (!isReadable) this.#largeFields.forget(id);
-    this.#failures.set(id, 0);
+    this.#failures.set(id, verdict === 'too large' ? 3 : 0);
     const values = isReadable ? this.#read(key, id, document) : null;
     let weight = document === undefined ? 0 : DOCUMENT_WEIGHT + key.length;
     for (const field of values ?? []) weight += field.weight ?? 0;
@@ -365,7 +386,10 @@ export class SearchIndex implements Meter {
     if (document === undefined) {
       this.#setState(id, 0);
       this.keys.remove(id);
-    } else this.#setState(id, db.slotOf(key) + 1 + (values === null ? FAILED : 0));
+    } else {
+      const flag = verdict === 'fails for now' ? REJECTED : FAILED;
+      this.#setState(id, db.slotOf(key) + 1 + (values === null ? flag : 0));
+    }
     this.footprint.update(this.bytes, this.weight - this.#emptyWeight);
   }
 

@@ -1,7 +1,8 @@
 import type { Budget } from '../../budget/budget.ts';
+import type { SearchLimits } from '../../keyspace/limits.ts';
 import { DoubleReply, type Reply } from '../../resp/reply.ts';
 import { Pipeline } from '../aggregate/pipeline.ts';
-import { Plan } from '../aggregate/plan.ts';
+import { Plan, type RowLimit } from '../aggregate/plan.ts';
 import { KEY, Properties, SCORE } from '../aggregate/properties.ts';
 import { malformed } from '../aggregate/reducers/accumulator.ts';
 import { rowReplies } from '../aggregate/reply.ts';
@@ -18,6 +19,7 @@ import { Matches } from '../query/matches.ts';
 import type { QueryOptions } from '../query/options.ts';
 import { namedValues } from '../results.ts';
 import type { Schema } from '../schema.ts';
+import { maximum } from '../settings.ts';
 import type { VectorShape } from '../vectors.ts';
 import { type Candidates, fuse, type ScoreSlots } from './fusion.ts';
 import { HybridRequest } from './request.ts';
@@ -51,6 +53,7 @@ export class HybridSearch implements IndexRead<HybridPart> {
   readonly queries: readonly QueryOptions[];
   readonly unknownIndex: string;
   readonly #request: HybridRequest;
+  #rows: RowLimit | null = null;
 
   constructor(words: readonly string[]) {
     const request = new HybridRequest(words);
@@ -62,6 +65,11 @@ export class HybridSearch implements IndexRead<HybridPart> {
     this.timeout = request.text.timeout;
     this.queries = [request.text, request.vector];
     this.unknownIndex = `No such index ${excerpt(request.index)}`;
+  }
+
+  configure(settings: SearchLimits): void {
+    for (const query of this.queries) query.configure(settings);
+    this.#rows = { most: maximum(settings.searchMaxSearchResults), settings };
   }
 
   reply(index: SearchIndex, context: SearchContext): Reply {
@@ -112,7 +120,8 @@ export class HybridSearch implements IndexRead<HybridPart> {
     const vector = slotNamed(scoreNames.vector);
     const slots = { text, combined, vector, distance: properties.hidden(null) };
     const plan = new Plan(properties);
-    plan.addAll(steps, budget);
+    plan.addAll(steps, budget, this.#rows);
+    if (this.#rows !== null) plan.cutAt(this.#rows);
     return { plan, slots, metric };
   }
 

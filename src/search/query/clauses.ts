@@ -89,7 +89,10 @@ class Translation {
         return this.#text(clause, scope, weight);
       case 'leaf': {
         const isUnscored = this.#source.options.isHybrid && clause.filter.kind === 'terms';
-        return { ...indexed(clause.filter), weight: isUnscored ? 0 : weight };
+        return {
+          ...indexed(this.#withLongPatterns(clause.filter)),
+          weight: isUnscored ? 0 : weight,
+        };
       }
       case 'not':
       case 'optional':
@@ -101,6 +104,16 @@ class Translation {
       default:
         return unreachable(clause);
     }
+  }
+
+  #isTooShort({ text, anyStart, anyEnd }: TermPattern): boolean {
+    const { minPrefix } = this.#source.options;
+    return minPrefix > 1 && (anyStart || anyEnd) && text.length < minPrefix;
+  }
+
+  #withLongPatterns(filter: Filter): Filter {
+    if (filter.kind !== 'terms') return filter;
+    return { ...filter, patterns: filter.patterns.filter((one) => !this.#isTooShort(one)) };
   }
 
   #intersection(clause: Clause & { isPhrase?: boolean }, clauses: Clause[], scope: Scope): Filter {
@@ -121,7 +134,7 @@ class Translation {
   #text({ pattern, isVerbatim }: Clause & { kind: 'text' }, scope: Scope, weight: number): Filter {
     const { schema, options, budget } = this.#source;
     const word: Filter = { kind: 'text', scope: common(scope, this.#allowed), pattern, weight };
-    if (!isExact(pattern)) return word;
+    if (!isExact(pattern)) return this.#isTooShort(pattern) ? NOTHING : word;
     if (pattern.text === '' && scope?.length) requireEmptyValues(scope);
     const stemmed = scope?.filter(({ flags }) => !flags.has('NOSTEM')) ?? null;
     if (isVerbatim || options.isVerbatim || pattern.text === '' || stemmed?.length === 0)

@@ -3,6 +3,7 @@ import type { Budget } from '../../budget/budget.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
 import type { SearchContext } from '../context.ts';
 import { parseQuery as parseAtLevel3 } from '../level-3/parser.ts';
+import { type Recorder, recorded } from '../profile/recorder.ts';
 import { temporary, temporaryCopy } from '../tables/workspace.ts';
 import { Matcher } from './matcher.ts';
 import type { QueryOptions } from './options.ts';
@@ -22,22 +23,29 @@ export class Matches {
   readonly matcher: Matcher;
   readonly #options: QueryOptions;
   readonly #budget: Budget;
+  readonly #recorder: Recorder | undefined;
   #documents: Int32Array | null = null;
   #statistics: Statistics | null = null;
 
-  constructor(index: SearchIndex, options: QueryOptions, { keyspace, budget }: SearchContext) {
+  constructor(
+    index: SearchIndex,
+    options: QueryOptions,
+    { keyspace, budget, recorder }: SearchContext,
+  ) {
     const parse = keyspace.level < FOURTH_LEVEL ? parseAtLevel3 : parseQuery;
     this.index = index;
     this.query = parse(index.schema, options, budget);
     this.matcher = new Matcher(index, budget);
     this.#options = options;
     this.#budget = budget;
+    this.#recorder = recorder;
+    recorder?.queries.push(this);
     if (keyspace.level >= FOURTH_LEVEL) this.matcher.estimates.checkPatterns(this.query.filter);
   }
 
   /** With KNN, the nearest of this group. */
   get documents(): Int32Array {
-    this.#documents ??= this.#find();
+    this.#documents ??= recorded(this.#recorder, 'Index', () => this.find());
     return this.#documents;
   }
 
@@ -105,7 +113,7 @@ export class Matches {
     return { index, matcher, budget: this.#budget, options: this.#options, filter };
   }
 
-  #find(): Int32Array {
+  find(): Int32Array {
     const { filter, nearest } = this.query;
     const matches = this.matcher.matches(filter);
     if (nearest === null) return matches;

@@ -1,3 +1,4 @@
+import type { SearchLimits } from '../../keyspace/limits.ts';
 import { excerpt, refuse, unsupported } from '../errors.ts';
 import { MAX_FIELDS, readLanguage } from '../schema.ts';
 import type { Language } from '../text/stemmers.ts';
@@ -17,6 +18,9 @@ export class QueryOptions {
   inKeys: readonly string[] | null = null;
   inFields: readonly string[] | null = null;
   dialect = 1;
+  hasOwnDialect = false;
+  /** A pattern with fewer bytes besides its `*` finds nothing. */
+  minPrefix = 1;
   /** Milliseconds that it may wait for its index to be built; 0: as long as any command waits. */
   timeout = 0;
   /** Null: that of the index. */
@@ -46,7 +50,7 @@ export class QueryOptions {
   /** Reads the values of an option, which is in upper case. Returns false if it is none of these. */
   read(option: string, words: Words): boolean {
     if (option === 'PARAMS') this.#readParameters(new Words(words.list(option)));
-    else if (option === 'DIALECT') this.dialect = words.integer(option, 1, 4);
+    else if (option === 'DIALECT') this.#readDialect(words);
     else if (option === 'TIMEOUT') this.timeout = words.integer(option);
     else if (option === 'INKEYS') this.inKeys = words.list(option);
     else if (option === 'INFIELDS') this.inFields = words.list(option, MAX_FIELDS);
@@ -61,6 +65,16 @@ export class QueryOptions {
     else if (option === 'EXPANDER') this.#readExpander(words.next(option));
     else return false;
     return true;
+  }
+
+  configure({ searchDefaultDialect, searchMinPrefix }: SearchLimits): void {
+    if (!this.hasOwnDialect) this.dialect = searchDefaultDialect;
+    this.minPrefix = searchMinPrefix;
+  }
+
+  #readDialect(words: Words): void {
+    this.dialect = words.integer('DIALECT', 1, 4);
+    this.hasOwnDialect = true;
   }
 
   #readParameters(words: Words): void {

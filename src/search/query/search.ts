@@ -5,6 +5,7 @@ import { extract } from '../contents/extract.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
 import type { SearchContext } from '../context.ts';
 import { refuse, sortPropertyText, unsupported } from '../errors.ts';
+import { type Recorder, recorded } from '../profile/recorder.ts';
 import type { SearchRequest } from '../request.ts';
 import type { Hit, LoadedHit, Results } from '../results.ts';
 import type { Field } from '../schema.ts';
@@ -33,11 +34,13 @@ export class Search {
   readonly #matches: Matches;
   readonly #sortBy: Order | null;
   readonly #content: Content;
+  readonly #recorder: Recorder | undefined;
 
   constructor(index: SearchIndex, request: SearchRequest, context: SearchContext) {
     this.#index = index;
     this.#request = request;
     this.#budget = context.budget;
+    this.#recorder = context.recorder;
     this.#matches = new Matches(index, request.options, context);
     this.#sortBy = request.sortBy === null ? null : this.#sortable(request.sortBy);
     this.#content = new Content(this.#matches, request, context);
@@ -47,12 +50,14 @@ export class Search {
     const { filter, nearest } = this.#matches.query;
     if (filter.kind === 'all' && nearest === null && this.#isListing) return this.#listing();
     const { documents } = this.#matches;
-    const chosen = nearest === null ? this.#first(documents) : Array.from(documents);
+    const hits = recorded(this.#recorder, 'Sorter', () =>
+      this.#hits(nearest === null ? this.#first(documents) : Array.from(documents)),
+    );
     return {
       total: documents.length,
       nearest: nearest?.count ?? null,
       ordersNearestByKey: this.#index.schema.level < FIFTH_LEVEL,
-      hits: this.#hits(chosen),
+      hits,
     };
   }
 
@@ -64,10 +69,12 @@ export class Search {
         query.filter,
         Int32Array.from(hits, (hit) => hit.document),
       );
-    return hits.map(({ document, key, version, score, sortKey, distance, distances }) => {
-      const content = this.#content.of(document, key, distances);
-      return { key, version, score, sortKey, distance, content };
-    });
+    return recorded(this.#recorder, 'Loader', () =>
+      hits.map(({ document, key, version, score, sortKey, distance, distances }) => {
+        const content = this.#content.of(document, key, distances);
+        return { key, version, score, sortKey, distance, content };
+      }),
+    );
   }
 
   /** Whether the keys alone, ascending, decide the page. */
@@ -83,7 +90,8 @@ export class Search {
     const { offset, limit } = this.#request;
     const total = this.#index.count().documents;
     this.#budget.look(Math.min(total, SLOTS) + keys.size - total);
-    return { total, nearest: null, hits: this.#hits(keys.firstWhere(offset + limit, isVisible)) };
+    const page = (): OwnHit[] => this.#hits(keys.firstWhere(offset + limit, isVisible));
+    return { total, nearest: null, hits: recorded(this.#recorder, 'Index', page) };
   }
 
   #sortable(name: string): Order {

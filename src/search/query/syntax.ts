@@ -19,6 +19,8 @@ export interface TermPattern {
 export interface Origin {
   readonly field: Field;
   readonly vector: readonly number[];
+  /** The name of the parameter that has it, for FT.EXPLAIN. */
+  readonly parameter?: string;
 }
 
 /** Matches carry their distance from the origin under this name, if it is within the radius. */

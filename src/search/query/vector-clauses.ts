@@ -1,5 +1,6 @@
 import { fail } from '../../base/assert.ts';
 import { excerpt, refuse } from '../errors.ts';
+import { VAMANA } from '../vector-fields.ts';
 import { blobBytes, vectorIn } from '../vectors.ts';
 import { Words } from '../words.ts';
 import { readAttributes } from './attributes.ts';
@@ -9,6 +10,7 @@ import type { Distance, Filter, Origin, Query } from './syntax.ts';
 
 /** They tune an approximate search. */
 const TUNING = /^(EF_RUNTIME|EPSILON|HYBRID_POLICY|BATCH_SIZE|SHARD_K_RATIO)$/;
+const VAMANA_TUNING = /^(SEARCH_WINDOW_SIZE|USE_SEARCH_HISTORY|SEARCH_BUFFER_CAPACITY)$/;
 
 /** Reads KNN and VECTOR_RANGE, and collects the distances that they yield. */
 export class VectorClauses {
@@ -42,12 +44,12 @@ export class VectorClauses {
       const option = lexer.expect('word');
       const value = withoutEscapes(source.value());
       if (option.text.toUpperCase() === 'AS') name = value;
-      else this.#requireTuning(option);
+      else this.#requireTuning(origin, option);
     }
     if (lexer.skip('=>'))
       for (const { token, name: attribute, value } of readAttributes(source))
         if (attribute === 'YIELD_DISTANCE_AS') name = value;
-        else if (attribute !== 'WEIGHT') this.#requireTuning(token);
+        else if (attribute !== 'WEIGHT') this.#requireTuning(origin, token);
     return { count, distance: this.#yield({ ...origin, name, radius: Number.POSITIVE_INFINITY }) };
   }
 
@@ -55,20 +57,23 @@ export class VectorClauses {
   applyAttribute({ origin, radius }: Filter & { kind: 'near' }, token: Token, value: string): void {
     if (token.text.toUpperCase() === 'YIELD_DISTANCE_AS')
       this.#yield({ ...origin, name: value, radius });
-    else this.#requireTuning(token);
+    else this.#requireTuning(origin, token);
   }
 
-  #requireTuning(token: Token): void {
-    if (!TUNING.test(token.text.toUpperCase())) this.#source.lexer.fail('Unknown attribute', token);
+  #requireTuning({ field }: Origin, token: Token): void {
+    const name = token.text.toUpperCase();
+    if (field.vector?.algorithm === VAMANA && VAMANA_TUNING.test(name)) return;
+    if (!TUNING.test(name)) this.#source.lexer.fail('Unknown attribute', token);
   }
 
   #origin(name: Token): Origin {
     const source = this.#source;
     const field = source.knownField(name, 'VECTOR');
     const shape = field.vector ?? fail('a VECTOR field has a shape');
-    const blob = source.valueOf(source.lexer.expect('parameter'));
+    const parameter = source.lexer.expect('parameter');
+    const blob = source.valueOf(parameter);
     const vector = vectorIn(blob, shape);
-    if (vector !== null) return { field, vector };
+    if (vector !== null) return { field, vector, parameter: parameter.text };
     if (blob.length === blobBytes(shape))
       refuse('ERR the query vector has a number that is not finite');
     return refuse(

@@ -36,6 +36,7 @@ type Read = Pick<PendingReply, 'request' | 'session' | 'db' | 'user' | 'time' | 
 class ReadContext implements RunContext {
   readonly keyspace: Keyspace;
   readonly stopwatch: Stopwatch;
+  readonly clock: () => number;
   readonly #prng: Prng;
   readonly budget: Budget = new Budget();
   readonly isAnswered = true;
@@ -46,6 +47,7 @@ class ReadContext implements RunContext {
   constructor(keyspace: Keyspace, { world, statistics }: ReadRunnerHost) {
     this.keyspace = keyspace;
     this.stopwatch = statistics.observer;
+    this.clock = () => world.clock.monotonic();
     this.db = keyspace.database(0);
     this.#prng = new Prng(world.random.uint32(), world.random.uint32());
   }

@@ -152,6 +152,10 @@ export class Reads {
         this.#host.facts.evictor.lastEntry(replica.raft.term),
       );
     }
+    // Settings reach a search through the log, as they do a write.
+    const maySearch = command.usesIndex !== undefined || command.runsOthers === true;
+    if (maySearch && replica.raft.acceptsProposals && !replica.space.isStuck)
+      pending.index = maxIndex(pending.index, replica.appender.announceLimits());
     pending.route = routeOf(command, args, pending.request);
     if (!this.#seesDue(command, args, pending.db, this.#time)) return;
     if (!replica.raft.acceptsProposals || replica.space.isStuck) {

@@ -3,6 +3,7 @@ import { NO_NODE } from '../../base/ids.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
+import { differsFromLog } from '../../commands/search/settings.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
@@ -79,7 +80,11 @@ export class Router {
     if (refusal !== null && session.transport.kind !== 'own')
       return { kind: 'refuse', reply: refusal };
     const isOfSearch = task.command.group === 'search';
-    if (isOfSearch && isDriven(task.command, task.args) && session.transport.kind === 'socket')
+    if (
+      isOfSearch &&
+      isDriven(task.command, task.args, replica.keyspace.level) &&
+      session.transport.kind === 'socket'
+    )
       return session.pending > 0 ? EARLIER_COMMANDS : DRIVEN;
     const { slots } = replica.keyspace;
     if (slots !== null) {
@@ -202,6 +207,8 @@ export class Router {
     if (command.runsOthers === true || command.isOfNode === true) return false;
     if (!command.flags.includes('readonly') || replica.keyspace.level === FIRST_LEVEL) return false;
     if (replica.snapshots.isLoading || replica.readIndexes.isStalled) return false;
+    // A change of the settings may be on its way through the log.
+    if (command.usesIndex !== undefined && differsFromLog(settings, replica.keyspace)) return false;
     return !reads.needsTime(command, args, session.db) && !lacksIndex(replica, command, args);
   }
 

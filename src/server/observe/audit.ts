@@ -11,6 +11,7 @@ interface Audited {
 /** The commands that enter the timeline: they change settings, users, members or slots. */
 const AUDITED: ReadonlyMap<string, Audited> = new Map<string, Audited>([
   ['config|set', {}],
+  ['ft.config|set', {}],
   ['config|rewrite', {}],
   ['config|resetstat', {}],
   ['raft.config', { only: /^set$/i }],

@@ -117,11 +117,32 @@ export const QUERY_STATISTICS: Schema = list(
   ),
 );
 
+const OF_QUERIES = {
+  settings: object(
+    fields(
+      INTEGER,
+      'searchDefaultDialect searchMaxSearchResults searchMaxAggregateResults searchMinPrefix',
+    ),
+  ),
+  profile: ref('searchProfile'),
+};
+const CONDITION = object({
+  ...fields(COUNT, 'depth matches'),
+  type: STRING,
+  term: nullable(STRING),
+  time: NUMBER,
+});
+export const SEARCH_PROFILE: Schema = object({
+  time: nullable(NUMBER),
+  queries: list(list(CONDITION)),
+  stages: list(object({ type: STRING, rows: COUNT, time: NUMBER })),
+});
+
 // A group that lacks the index answers null.
 export const SEARCH_PART: Schema = nullable(
   object(
     { ...INDEX, total: COUNT, nearest: nullable({ ...INTEGER, minimum: 0 }), rows: list(ROW) },
-    { ranks: list(tuple(nullable(STRING), COUNT)), places: list(COUNT) },
+    { ...OF_QUERIES, ranks: list(tuple(nullable(STRING), COUNT)), places: list(COUNT) },
   ),
 );
 export const INFO_PART: Schema = nullable(
@@ -134,14 +155,17 @@ export const STATISTICS_PART: Schema = nullable(object(INDEX, { statistics: QUER
 const WIRE_ROWS = list(list(STRING));
 
 export const AGGREGATE_PART: Schema = nullable(
-  object({
-    ...INDEX,
-    ...fields(COUNT, 'matches dropped seed'),
-    rows: WIRE_ROWS,
-    distances: list(STRING),
-    nearest: nullable(tuple({ ...INTEGER, minimum: 0 }, STRING)),
-  }),
+  object(
+    {
+      ...INDEX,
+      ...fields(COUNT, 'matches dropped seed'),
+      rows: WIRE_ROWS,
+      distances: list(STRING),
+      nearest: nullable(tuple({ ...INTEGER, minimum: 0 }, STRING)),
+    },
+    OF_QUERIES,
+  ),
 );
 export const HYBRID_PART: Schema = nullable(
-  object({ ...INDEX, ...fields(WIRE_ROWS, 'text vector'), seed: COUNT }),
+  object({ ...INDEX, ...fields(WIRE_ROWS, 'text vector'), seed: COUNT }, OF_QUERIES),
 );

@@ -2,6 +2,7 @@ import type { DataCommand } from '../../commands/command.ts';
 import { programOf } from '../../commands/scripting/calls.ts';
 import { hasIndexes } from '../../commands/search/catalog.ts';
 import type { IndexRequest } from '../../commands/search/declare.ts';
+import { isTemporary } from '../../commands/search/definition-commands.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
@@ -245,16 +246,23 @@ function backlogFor({ keyspace, clock }: Replica, calls: readonly Call[], few: n
   return most > few ? most : 0;
 }
 
-/** Whether a follower leaves a read to its leader, because it would have to build an index first. */
+/**
+ * Whether a follower leaves a read to its leader, because it would have to build an index first, or
+ * because the leader must see each use of a temporary one.
+ */
 export function lacksIndex(
   { keyspace, snapshots }: Replica,
   command: DataCommand,
   args: Args,
 ): boolean {
+  if (command.usesIndex === 'definition')
+    return !snapshots.isLoading && args.count > 1 && isTemporary(keyspace, args.string(1));
   if (command.usesIndex !== 'contents' && command.runsOthers !== true) return false;
   if (snapshots.isLoading) return command.usesIndex === 'contents';
   const isBehind = (index: SearchIndex | undefined): boolean =>
-    index === undefined || index.backlogAt(keyspace.clock) > SMALL_BACKLOG;
+    index === undefined ||
+    index.schema.lifetime !== null ||
+    index.backlogAt(keyspace.clock) > SMALL_BACKLOG;
   if (command.usesIndex === 'contents') return isBehind(indexesOf(keyspace).find(args.string(1)));
   if (!indexesOf(keyspace).all().some(isBehind)) return false;
   const request = command.parse(args);

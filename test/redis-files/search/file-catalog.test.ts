@@ -152,3 +152,59 @@ t.test('damaged definitions are refused by the check, or load', async (t) => {
   }
   t.ok(refused > 0);
 });
+
+/** The names of the indexes that are loaded, and the warnings. */
+function leniently(bytes: Buffer, setup: Partial<ImportSetup> = {}): [string[], string[]] {
+  const warnings: string[] = [];
+  const all = definitions(bytes, {
+    ...setup,
+    skipsUnsupported: true,
+    warn: (text) => warnings.push(text),
+  });
+  return [all.filter((line) => !line.includes('-alias')).map((line) => line[0]), warnings];
+}
+
+t.test('what is unknown in one index costs only that index, which is named', async (t) => {
+  const plain = savedIndex('x');
+  for (const [version, odd, reason] of [
+    [26, plain.with(-5, 99), /unknown language/],
+    [26, plain.with(1, 0x10_0053), /unknown option/],
+    [26, plain.with(6, 0x400), /unknown option/],
+    [26, savedIndex('x', ['f\0', 0, 0x40, 0, UNSORTED, 'more', [1]]), /unknown type/],
+    [26, savedIndex('x', vector(2, 9, 0, 0, 3, 2, 0, 'more')), /unknown kind of vector/],
+    [28, [...plain, 7, 'more'], /unknown layout in encoding version 28/],
+    [28, plain.toSpliced(3, 0, [2]), /unknown layout in encoding version 28/],
+  ]) {
+    const [a, b] = [savedIndex('a'), savedIndex('b')];
+    for (const indexes of [
+      [odd, a, b],
+      [a, odd, b],
+      [a, b, odd],
+    ]) {
+      const bytes = rediSearchFile(version, ...indexes);
+      const [names, warnings] = leniently(bytes);
+      t.same([names, warnings.length], [['a', 'b'], 1]);
+      t.match(warnings[0], /left out the search index "x"/);
+      t.match(warnings[0], reason);
+      t.throws(() => imported(bytes), { message: /"x".*--skip-unsupported/ });
+    }
+  }
+  t.match(leniently(rediSearchFile(28, savedIndex('a'), [1, 2, 3])), [[], [/"a"/, /1 of 2/]]);
+});
+
+t.test('FILTER, TEMPORARY and SVS-VAMANA are loaded, and all keys are scanned', async (t) => {
+  const field = vector(2, 3, 2048, 0, 3, 2, 0, 0x1_0804, 40, 250, 2, 20, [0.01]);
+  const rule: Item[] = ['HASH\0', 1, '\0', 1, '@n>1\0', 0, 0, 0, [1], 0, 0];
+  const bytes = rediSearchFile(
+    27,
+    ['i\0', 0x9253, 1, ...field, ...rule, 60_000, 0],
+    savedIndex('j'),
+  );
+  t.equal(
+    definitions(bytes)[1],
+    `i: ON HASH PREFIX 1  FILTER @n>1 TEMPORARY 60 SCHEMA v VECTOR SVS-VAMANA 20 ${SHAPE} GRAPH_MAX_DEGREE 40 ` +
+      'CONSTRUCTION_WINDOW_SIZE 250 SEARCH_WINDOW_SIZE 20 COMPRESSION LeanVec4x8 TRAINING_THRESHOLD 2048 REDUCE 2 EPSILON 0.01',
+  );
+  t.match(leniently(bytes, { level: 4 }), [['j'], [/"i".*FILTER/]]);
+  t.same(definitions(commands('FT.CREATE i SKIPINITIALSCAN SCHEMA t TAG')), ['i: SCHEMA t TAG']);
+});

@@ -121,7 +121,7 @@ t.test('what balsa lacks halts the stream, and only indexes can be passed over',
   t.match(ask(words('GET k'), words('REPLICAOF NO ONE')), [null, 'ERR']);
   ask(words('CONFIG SET replica-search-indexes no'), ['REPLICAOF', source.host, '6379']);
   pass(cluster, 2000);
-  t.match(info(), /halted.*"FT.SUGADD" on "s".*delete such data/s);
+  t.match(info(), /halted.*"FT.SUGADD" on "s".*SKIP-UNSUPPORTED/s);
   t.same(ask(words('GET k')), ['v']);
 });
 
@@ -178,3 +178,68 @@ t.test('a new cluster takes the indexes of the file that it starts with', async 
   pass(cluster, 8000);
   t.same(cluster.ask(cluster.client(), ['FT._LIST']), ['saved']);
 });
+
+t.test(
+  'a standby takes the options of level 5, and its temporary index waits for the cut-over',
+  async (t) => {
+    const [main, copy] = pair(9);
+    const found = (index: string) => copy.say(`FT.SEARCH ${index} * NOCONTENT`);
+    main.say('HSET old t x', 'FT.CREATE filed SKIPINITIALSCAN FILTER @t=="x" SCHEMA t TAG');
+    copy.say(main.follow);
+    main.say('FT.CREATE streamed SKIPINITIALSCAN SCHEMA t TAG', 'HSET new t y');
+    t.same(
+      [found('filed'), found('streamed')],
+      [
+        [1, 'old'],
+        [1, 'new'],
+      ],
+    );
+    main.say('FT.CREATE brief PREFIX 1 new TEMPORARY 4 SCHEMA t TAG');
+    for (let i = 0; i < 5; i++) main.say('FT.INFO brief');
+    t.equal(copy.say('REPLICAOF NO ONE', 'EXISTS new'), 1);
+    pass(copy.cluster, 3000);
+    t.same(copy.say('KEYS *'), ['old']);
+  },
+);
+
+t.test('a standby at level 4 halts at an option of level 5, before it is in its log', async (t) => {
+  const [main, copy] = pair(10, [[], ['--raft.max-feature-level', '4']]);
+  copy.say(main.follow);
+  main.say('FT.CREATE i TEMPORARY 60 SCHEMA t TAG');
+  t.match(copy.say('INFO replication'), /halted.*cannot run.*TEMPORARY/s);
+});
+
+t.test(
+  'with SKIP-UNSUPPORTED, an index that balsa lacks costs only itself, and is listed',
+  async (t) => {
+    const { cluster, source, ask, caughtUp, info } = following(11);
+    caughtUp();
+    const odd = savedIndex('filed').with(-5, 99);
+    source.file = rediSearchFile(26, odd, savedIndex('plain'));
+    ask(['REPLICAOF', 'NO', 'ONE'], ['REPLICAOF', source.host, '6379', 'SKIP-UNSUPPORTED']);
+    pass(cluster, 3000);
+    source.write(
+      ...[
+        '_FT._CREATEIFNX streamed LANGUAGE klingon SCHEMA t TEXT',
+        '_FT._CREATEIFNX dropped SCHEMA t GEOSHAPE',
+        '_FT._DROPINDEXIFX dropped _FORCEKEEPDOCS',
+        '_FT._CREATEIFNX altered SCHEMA t TAG',
+        '_FT._ALTERIFNX altered SCHEMA ADD u TEXT PHONETIC dm:en',
+        '_FT._CREATEIFNX filtered FILTER @t=="x" SCHEMA t TAG',
+        'HSET k t x',
+      ].map(words),
+    );
+    pass(cluster, 500);
+    t.notMatch(info(), /halted/);
+    t.same(ask(words('FT._LIST'), words('FT.SEARCH filtered * NOCONTENT')), [
+      ['filtered', 'plain'],
+      [1, 'k'],
+    ]);
+    t.same(
+      ask(['RAFT.SKIPPED'])[0]
+        .map(([, name]) => name)
+        .sort(),
+      ['altered', 'filed', 'streamed'],
+    );
+  },
+);

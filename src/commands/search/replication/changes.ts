@@ -1,7 +1,14 @@
 /** What a source's commands do to definitions. Each may come twice, and none deletes a document. */
+import { type FeatureLevel, NEWEST_LEVEL } from '../../../base/feature-level.ts';
 import type { Args } from '../../../resp/args.ts';
-import { firstName, readAddedFields, withFields } from '../../../search/alter.ts';
-import { excerpt, refuse, unsupported } from '../../../search/errors.ts';
+import { type ErrorReply, isError } from '../../../resp/reply.ts';
+import {
+  firstName,
+  readAddedFields,
+  withFields,
+  wordsOfDefinition,
+} from '../../../search/alter.ts';
+import { excerpt, refuse, replying, unsupported } from '../../../search/errors.ts';
 import { readSchema } from '../../../search/schema.ts';
 import { unknownArgument, Words } from '../../../search/words.ts';
 import { ALIAS, checkName, INDEX } from '../catalog.ts';
@@ -30,6 +37,11 @@ export function isAboutIndexes(args: Args): boolean {
   return COMMAND.test(args.string(0)) || noteIn(args) !== null;
 }
 
+/** Such as `CREATE`, for any variant of a command about indexes. */
+export function verbOf(command: string): string | undefined {
+  return COMMAND.exec(command)?.[1]?.toUpperCase();
+}
+
 /** For a command that {@link isAboutIndexes}. Like the functions below, it may throw a `SearchError`. */
 export function readChange(args: Args): CatalogChange {
   const note = noteIn(args);
@@ -53,7 +65,7 @@ export function changeOf([command = '', ...rest]: readonly string[]): CatalogCha
 }
 
 function readArguments(command: string, name: string, words: Words): CatalogChange {
-  const verb = COMMAND.exec(command)?.[1]?.toUpperCase();
+  const verb = verbOf(command);
   checkName(name, []);
   switch (verb) {
     case 'CREATE':
@@ -109,8 +121,22 @@ function addFields(catalog: Catalog, item: string, fields: readonly string[]): v
     catalog.put(item, withFields(text, fields).text);
 }
 
+/** Refuses what the nodes of a cluster at this level may not know. */
+export function checkLevel(change: CatalogChange, level: FeatureLevel): void {
+  if (level >= NEWEST_LEVEL) return;
+  if (change.kind === 'alter') readSchema(['SCHEMA', ...change.fields], level);
+  else if (change.kind === 'put' && change.text !== undefined && change.item.startsWith(INDEX))
+    readSchema(wordsOfDefinition(change.text), level);
+}
+
 /** Valkey has indexes in any database. Notes are about none. */
 export function checkDatabase(change: CatalogChange, db: number): void {
   if (db !== 0 && change.kind === 'put' && change.item.startsWith(INDEX))
     unsupported(`an index in database ${db}`);
+}
+
+/** Why a cluster at this level cannot take a command that {@link isAboutIndexes}; null if it can. */
+export function refusalOfChange(args: Args, level: FeatureLevel): ErrorReply | null {
+  const outcome = replying(() => checkLevel(readChange(args), level));
+  return isError(outcome) ? outcome : null;
 }

@@ -3,16 +3,25 @@ import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { demand } from '../../../keyspace/rdb/malformed.ts';
 import { OK } from '../../../resp/reply.ts';
+import { withInitialScan } from '../../../search/alter.ts';
 import { replying } from '../../../search/errors.ts';
 import { keepText, storedText } from '../../acl/stored-users.ts';
 import { type DataCommand, dataCommand } from '../../command.ts';
 import { namesWith } from '../../definitions/stamps.ts';
-import { CHANGE_STEPS, catalogItems, changeItem, isSearchItem, namesOf } from '../catalog.ts';
+import {
+  CHANGE_STEPS,
+  catalogItems,
+  changeItem,
+  INDEX,
+  isSearchItem,
+  namesOf,
+} from '../catalog.ts';
 import {
   applyChange,
   type Catalog,
   type CatalogChange,
   checkDatabase,
+  checkLevel,
   readChange,
 } from './changes.ts';
 import { noteIn } from './notes.ts';
@@ -31,6 +40,20 @@ function put(keyspace: Keyspace, item: string, text: string | undefined, isCopie
   if (storedText(keyspace, item) !== text) changeItem(keyspace, item, text);
   if (isCopied && text !== undefined) keyspace.programs.set(COPIED + item, 'yes', 0);
   else keyspace.programs.delete(COPIED + item, 0);
+}
+
+/** As in Redis, an index that comes with a file covers all keys, whatever SKIPINITIALSCAN has left out. */
+function loaded(item: string, text: string): string {
+  return item.startsWith(INDEX) ? withInitialScan(text) : text;
+}
+
+/**
+ * SKIPINITIALSCAN holds where the definition has its place among the writes. It has none if it repeats that
+ * of a file, or reaches some groups later: there it would hide documents that the source has.
+ */
+function streamed(keyspace: Keyspace, item: string, text: string): string {
+  const whole = loaded(item, text);
+  return keyspace.slots === null && storedText(keyspace, item) !== whole ? text : whole;
 }
 
 /** Removes the keys with this prefix, and returns their texts by the rest of their names. */
@@ -66,11 +89,12 @@ export const sourceDefinition: DataCommand = dataCommand<{
       get: (item) => storedText(keyspace, item),
       put(item, text) {
         budget.spendSteps(CHANGE_STEPS);
-        put(keyspace, item, text, isCopied);
+        put(keyspace, item, text && streamed(keyspace, item, text), isCopied);
       },
     };
     return replying(() => {
       if (isCopied) checkDatabase(change, db.index);
+      checkLevel(change, keyspace.level);
       applyChange(catalog, change);
       return OK;
     });
@@ -89,7 +113,7 @@ export function adoptCopiedIndexes(keyspace: Keyspace): void {
 
 /** Throws `Malformed`. */
 export function stageIndex(keyspace: Keyspace, item: string, text: string): void {
-  demand(item === COMPLETE || isSearchItem(item, text), 'a malformed search index');
+  demand(item === COMPLETE || isSearchItem(item, text, keyspace.level), 'a malformed search index');
   keepText(keyspace, STAGED + item, text, 0);
 }
 
@@ -104,5 +128,6 @@ export function installStagedIndexes(keyspace: Keyspace, replaces: boolean): voi
   const copied = take(keyspace, COPIED);
   for (const item of isComplete && replaces ? catalogItems(keyspace) : copied.keys())
     if (!staged.has(item)) put(keyspace, item, undefined, false);
-  for (const [item, text] of staged) put(keyspace, item, text, keyspace.isFollowing && !isComplete);
+  for (const [item, text] of staged)
+    put(keyspace, item, loaded(item, text), keyspace.isFollowing && !isComplete);
 }

@@ -1,8 +1,10 @@
+import { indexesThatSaw, skippingIndexes } from '../../../commands/search/moved-documents.ts';
 import type { Database, Keyspace } from '../../../keyspace/keyspace.ts';
 import type { KeyObserver } from '../../../keyspace/observer.ts';
 import type { SlotKeys } from '../../../keyspace/tables/slot-keys.ts';
 import { copyInParts, isLarge, type ValueCopy } from '../../../keyspace/transfer/large-value.ts';
 import type { MovedKeys } from '../../../keyspace/transfer/moved-keys.ts';
+import type { SearchIndex } from '../../../search/contents/search-index.ts';
 import { slotOfKey } from '../../../slots/key-slot.ts';
 import { rangeAt, type SlotRange, slotsOf } from '../../../slots/ranges.ts';
 
@@ -32,6 +34,8 @@ export class OutgoingKeys implements KeyObserver {
   readonly #changed: Map<string, Key> = new Map();
   readonly #large: Map<string, Key & { readonly copy: ValueCopy }> = new Map();
   #room = 0;
+  /** Those with SKIPINITIALSCAN, as of the last {@link fill}. */
+  #indexes: readonly SearchIndex[] = [];
   /** A database was flushed: the copy must start over. */
   isVoid = false;
   /** Keys walked so far. */
@@ -58,6 +62,7 @@ export class OutgoingKeys implements KeyObserver {
   /** Adds about `bytes` to a piece. True: with it, the target has everything but {@link addDeadlines}. */
   fill(piece: MovedKeys, bytes: number): boolean {
     this.#room = bytes;
+    this.#indexes = skippingIndexes(this.#keyspace);
     if (this.#changed.size > MANY_CHANGES && !this.#addChanged(piece)) return false;
     return this.#addWalked(piece) && this.#addChanged(piece) && this.#addPatches(piece);
   }
@@ -68,6 +73,7 @@ export class OutgoingKeys implements KeyObserver {
       const deadline = db.deadline(key);
       if (deadline !== undefined) piece.deadline(db.index, key, deadline);
       else if (!db.has(key)) piece.deletion(db.index, key);
+      this.#addIndexes(piece, db, key);
     }
   }
 
@@ -131,6 +137,7 @@ export class OutgoingKeys implements KeyObserver {
       piece.value(db.index, key, value);
       const deadline = db.deadline(key);
       if (deadline !== undefined) piece.deadline(db.index, key, deadline);
+      this.#addIndexes(piece, db, key);
       return;
     }
     piece.deletion(db.index, key);
@@ -140,6 +147,11 @@ export class OutgoingKeys implements KeyObserver {
       if (typeof value === 'object' && copy.value === value) this.#closeLarge(name);
     }
     this.#large.set(`${db.index}:${key}`, { db, key, copy: copyInParts(value) });
+  }
+
+  #addIndexes(piece: MovedKeys, db: Database, key: string): void {
+    if (this.#indexes.length === 0 || db.index !== 0) return;
+    for (const name of indexesThatSaw(this.#keyspace, this.#indexes, key)) piece.seenBy(key, name);
   }
 
   #closeLarge(name: string): void {

@@ -10,6 +10,7 @@ import { quoted } from '../../../redis-files/problem.ts';
 import { SourceError } from '../../../redis-files/source-protocol.ts';
 import type { Args } from '../../../resp/args.ts';
 import { type ErrorReply, isError } from '../../../resp/reply.ts';
+import { judgeIndexCommand } from './skipped-indexes.ts';
 
 /** What becomes of one command of the source. */
 export type Verdict =
@@ -66,6 +67,10 @@ export class SkipFilter {
   judge(args: Args, item: SourceItem | ErrorReply, db: number): Verdict {
     const type = missingTypeWrittenBy(args);
     if (type !== null) return this.#skipMissing(args, { db, key: args.string(1) }, type);
+    const isIgnored = !isError(item) && item.kind === 'mark';
+    const index = isIgnored ? null : judgeIndexCommand(args, isError(item), db);
+    if (index !== null) this.#change(index.change);
+    if (index?.instead) return this.#skip([], index.instead);
     if (isError(item)) return KEEP;
     if (item.kind === 'run') return this.#judgeKnown(item, db);
     return item.kind === 'exec' ? this.#judgeTransaction() : KEEP;

@@ -5,7 +5,7 @@ import type { SkippedList, Skips } from '../../../commands/follow/skipped.ts';
 import { readSourceItem, type SourceItem } from '../../../commands/follow/source-stream.ts';
 import { missingTypeWrittenBy } from '../../../commands/missing-types.ts';
 import type { Renames } from '../../../commands/policy/renames.ts';
-import { isAboutIndexes } from '../../../commands/search/replication/changes.ts';
+import { isAboutIndexes, refusalOfChange } from '../../../commands/search/replication/changes.ts';
 import { reachesForeignKey } from '../../../commands/slots/slot-of.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { printable, quoted } from '../../../redis-files/problem.ts';
@@ -147,7 +147,7 @@ export class StreamCutter {
   #command(given: Args): string | null {
     const args = this.#renames.fromSource(given);
     const isIgnored = this.#settings?.replicaSearchIndexes === false && isAboutIndexes(args);
-    const item = isIgnored ? MARK : readSourceItem(this.#table, args);
+    const item = isIgnored ? MARK : this.#read(args);
     const verdict = this.#filter?.judge(args, item, this.#db);
     if (verdict?.kind === 'halt') {
       this.needsFullSync = true;
@@ -188,6 +188,13 @@ export class StreamCutter {
     return null;
   }
 
+  /** Nodes of an earlier release would not parse a definition with later options, so none enters the log. */
+  #read(args: Args): SourceItem | ErrorReply {
+    const item = readSourceItem(this.#table, args);
+    if (isError(item) || !isAboutIndexes(args)) return item;
+    return refusalOfChange(args, this.#keyspace.level) ?? item;
+  }
+
   #mayEndAt(args: Args): boolean {
     if (this.#cursor === undefined) return true;
     const cut = cutIn(args);
@@ -206,7 +213,10 @@ function cannotRun(args: Args, { text }: ErrorReply): string {
 
 function remedyFor(args: Args): string {
   if (isAboutIndexes(args))
-    return 'To go on without its search indexes, set replica-search-indexes no and repeat REPLICAOF';
+    return (
+      'To go on without that index, send REPLICAOF host port SKIP-UNSUPPORTED. ' +
+      'To go on without any, set replica-search-indexes no and repeat REPLICAOF'
+    );
   if (missingTypeWrittenBy(args) !== null)
     return 'To go on without the keys of that type, send REPLICAOF host port SKIP-UNSUPPORTED';
   return 'To start over, delete such data at the source, then send REPLICAOF NO ONE FORCE and REPLICAOF';

@@ -1,0 +1,26 @@
+import { ProtocolReply, type Reply } from '../../resp/reply.ts';
+import { listIn } from '../groups/calls/own-commands.ts';
+import type { OwnCommands } from '../node/own-commands.ts';
+import type { Identity } from '../session/own-session.ts';
+
+/** Yields commands, gets their replies, and returns the client's. */
+export type Flow = Generator<readonly [Identity, readonly string[]], Reply, Reply>;
+
+/** Once `isWanted` says no, it sends no further command, and the reply is null. */
+export function runFlow(
+  own: OwnCommands,
+  flow: Flow,
+  done: (reply: Reply) => void,
+  isWanted = (): boolean => true,
+): void {
+  const resume = (reply: Reply): void => {
+    const next = isWanted() ? flow.next(reply) : flow.return(null);
+    if (next.done) done(next.value);
+    else own.run(next.value[1], resume, next.value[0]);
+  };
+  resume(null);
+}
+
+export function listInResp2(reply: Reply | undefined): readonly Reply[] {
+  return listIn(reply instanceof ProtocolReply ? reply.resp2 : reply);
+}
