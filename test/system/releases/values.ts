@@ -99,9 +99,21 @@ export async function readValues(node: RealNode, commands: readonly Words[]): Pr
       for (const [i, key] of names.entries()) keys[`db${db} ${key}`] = found[i];
     }
     await client.ok('SELECT', '0');
-    for (const words of commands) probes.push({ words, reply: await ask(client, ...words) });
+    for (const words of commands)
+      probes.push({ words, reply: withoutKeptRights(words, await ask(client, ...words)) });
   } finally {
     client.close();
   }
   return { keys, probes };
+}
+
+/**
+ * These commands leave `@read` at feature level 5, so the rise adds them to the dataset's users, who had them.
+ * A cluster may be read before or after it.
+ */
+const KEPT_RIGHTS = /(?<= -@all \+@read \+set -keys) \+ft\.info \+ft\._list( \+ft\.aliaslist)?$/;
+
+function withoutKeptRights(words: Words, reply: unknown): unknown {
+  if (words.join(' ') !== 'ACL LIST') return reply;
+  return (reply as string[]).map((line) => line.replace(KEPT_RIGHTS, ''));
 }

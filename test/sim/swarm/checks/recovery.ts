@@ -1,3 +1,5 @@
+import { sha1 } from '../../../../src/base/sha1.ts';
+import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
 import { joined } from '../../../../src/slots/ranges.ts';
 import { forgetFailedJoins } from '../actions/members.ts';
 import { assignFreeSlots } from '../actions/sharding.ts';
@@ -89,9 +91,17 @@ async function compareMembers(run: Run, group: Group): Promise<void> {
   const states = group.nodes.flatMap(({ replica, server }) => {
     if (replica === null) return [];
     const { expired, expiredFields, streamLimits } = replica.keyspace;
-    return `${server?.admin.digest().digest} ${expired} ${expiredFields} ${streamLimits.entries}`;
+    return `${server?.admin.digest().digest} ${expired} ${expiredFields} ${streamLimits.entries} ${writtenOrder(replica.keyspace)}`;
   });
   if (new Set(states).size > 1) run.fail('divergence', `group ${group.name}: ${states.join('; ')}`);
   if (group.members.some(({ isWitness, keyspace }) => isWitness && keyspace.size > 0))
     run.fail('divergence', `the witness of group ${group.name} holds keys`);
+}
+
+/** Searches break ties by it, and digests leave it out. */
+function writtenOrder(keyspace: Keyspace): string {
+  const db = keyspace.database(0);
+  const stamps: string[] = [];
+  db.forEachName((key) => stamps.push(`${key} ${db.writtenAt(key)}`));
+  return sha1(stamps.sort().join());
 }
