@@ -11,6 +11,7 @@ const NOT_FOR_NODES = /\.(md|c?tsx?)$|tsconfig|^dist\/console\/.*\.map$|\/(admin
 const REQUIRED = [
   ...['danish', 'finnish', 'french', 'russian'].map((language) => `@orama/stemmers/${language}`),
   'ajv/dist/runtime/ucs2length',
+  'hash-wasm/dist/xxhash128.umd.min.js',
   'hash-wasm/dist/xxhash3.umd.min.js',
   'ldapts',
   'level',

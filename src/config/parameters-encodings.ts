@@ -2,6 +2,7 @@ import {
   type DataLimits,
   DEFAULT_LIMITS,
   HIGHEST_LIMITS,
+  type IdempotenceLimits,
   type ModuleLimits,
   type SearchLimits,
 } from '../keyspace/limits.ts';
@@ -14,7 +15,7 @@ import {
 
 type EncodingSetting = Exclude<
   keyof DataLimits,
-  'protoMaxBulkLen' | keyof ModuleLimits | keyof SearchLimits
+  'protoMaxBulkLen' | keyof ModuleLimits | keyof SearchLimits | keyof IdempotenceLimits
 >;
 
 /** The thresholds at which values leave their compact encodings. */

@@ -1,3 +1,4 @@
+import { HIGHEST_PRODUCER_LIMITS, UNUSED_FACTS } from './stream/producers.ts';
 import { MOST_SPARSE_BYTES } from './string/hyperloglog-format.ts';
 import { MAX_STRING_BYTES } from './string/value.ts';
 import { MAX_PACKED_ELEMENT } from './tables/packed.ts';
@@ -36,11 +37,22 @@ export const DEFAULT_SEARCH_LIMITS: SearchLimits = {
   searchMinPrefix: 1,
 };
 
+/** The {@link DataLimits} of `XADD IDMP`. They exist from feature level 5 on. */
+export interface IdempotenceLimits {
+  readonly streamIdmpDuration: number;
+  readonly streamIdmpMaxsize: number;
+}
+
+export const DEFAULT_IDEMPOTENCE_LIMITS: IdempotenceLimits = {
+  streamIdmpDuration: UNUSED_FACTS.duration,
+  streamIdmpMaxsize: UNUSED_FACTS.maxSize,
+};
+
 /**
  * Settings that decide what commands do to values, named as their parameters. They are replicated:
  * the leader's values apply on every node.
  */
-export interface DataLimits extends ModuleLimits, SearchLimits {
+export interface DataLimits extends ModuleLimits, SearchLimits, IdempotenceLimits {
   readonly hashMaxListpackEntries: number;
   readonly hashMaxListpackValue: number;
   readonly setMaxIntsetEntries: number;
@@ -65,6 +77,7 @@ export const DEFAULT_LIMITS: DataLimits = {
   protoMaxBulkLen: MAX_STRING_BYTES,
   ...DEFAULT_MODULE_LIMITS,
   ...DEFAULT_SEARCH_LIMITS,
+  ...DEFAULT_IDEMPOTENCE_LIMITS,
 };
 
 /**
@@ -90,6 +103,8 @@ export const HIGHEST_LIMITS: DataLimits = {
   searchMaxSearchResults: 2 ** 31,
   searchMaxAggregateResults: 2 ** 31,
   searchMinPrefix: 2 ** 31,
+  streamIdmpDuration: HIGHEST_PRODUCER_LIMITS.duration,
+  streamIdmpMaxsize: HIGHEST_PRODUCER_LIMITS.maxSize,
 };
 
 /** For the same reason, no packed set or sorted set takes a new member beyond this size. */
@@ -112,6 +127,8 @@ export function areSameLimits(a: DataLimits, b: DataLimits): boolean {
     a.bfExpansionFactor === b.bfExpansionFactor &&
     a.jsonMaxPathLimit === b.jsonMaxPathLimit &&
     a.jsonMaxDocumentSize === b.jsonMaxDocumentSize &&
+    a.streamIdmpDuration === b.streamIdmpDuration &&
+    a.streamIdmpMaxsize === b.streamIdmpMaxsize &&
     areSameSearchLimits(a, b)
   );
 }

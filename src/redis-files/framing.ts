@@ -116,7 +116,7 @@ export function layoutOf(type: number, version: number): Layout | undefined {
   return type === rdb.RDB_VALKEY_HASH_DEADLINES ? VALKEY_HASH : undefined;
 }
 
-/** Skips what follows the nodes of a stream. Returns what of it balsa cannot keep as it is. */
+/** Skips what follows the nodes of a stream. Returns what of it the feature levels below 5 cannot keep. */
 export function skipStreamEnd(window: Window, form: StreamForm): string[] {
   const changes: string[] = [];
   skipLengths(window, form >= 2 ? 8 : 3);

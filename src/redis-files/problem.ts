@@ -1,3 +1,4 @@
+import type { FeatureLevel } from '../base/feature-level.ts';
 import type { Skipped } from '../commands/follow/skipped.ts';
 import { Malformed } from '../keyspace/rdb/malformed.ts';
 import { Truncated } from './window.ts';
@@ -20,8 +21,8 @@ export interface Leniency {
   readonly onSkip?: (skipped: Skipped, what: string) => void;
   /** Search indexes are left out, without a warning. */
   readonly ignoresIndexes?: boolean;
-  /** The feature level of the cluster that is to take the search indexes. Absent: the newest. */
-  readonly level?: number;
+  /** The feature level of the cluster that gets the data. Absent: the newest. */
+  readonly level?: FeatureLevel;
   readonly warn: (text: string) => void;
 }
 

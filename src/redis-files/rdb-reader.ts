@@ -1,3 +1,4 @@
+import { FIFTH_LEVEL } from '../base/feature-level.ts';
 import { WHOLE } from '../commands/load/piece.ts';
 import { NOTE_NAME } from '../commands/search/replication/notes.ts';
 import type { StreamForm } from '../keyspace/rdb/decode-stream.ts';
@@ -397,7 +398,9 @@ export class RdbReader {
   }
 
   #skipStreamEnd(form: StreamForm): void {
-    for (const change of skipStreamEnd(this.window, form)) this.#warn(change);
+    const changes = skipStreamEnd(this.window, form);
+    const { level = FIFTH_LEVEL } = this.#leniency;
+    if (level < FIFTH_LEVEL) for (const change of changes) this.#warn(change);
   }
 
   #whole(weight: number): true {

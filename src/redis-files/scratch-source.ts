@@ -1,7 +1,7 @@
 import { listLibraries } from '../commands/scripting/libraries.ts';
 import { SLICE_BYTES } from '../keyspace/rdb/codec.ts';
 import { encodeRecord, type KeyRecord } from '../keyspace/rdb/encode-record.ts';
-import { RDB_DATABASE, RDB_VERSION_7_4 } from '../keyspace/rdb/rdb-type.ts';
+import { RDB_DATABASE, RDB_VERSION_8_8 } from '../keyspace/rdb/rdb-type.ts';
 import { Writer } from '../keyspace/rdb/writer.ts';
 import { RdbEnvelope } from './rdb-writer.ts';
 import { NO_TIME, type Scratch } from './scratch.ts';
@@ -33,7 +33,7 @@ export class ScratchSource implements ByteSource {
   }
 
   *#encode(scratch: Scratch, drains: boolean): Generator<Buffer, void> {
-    const version = RDB_VERSION_7_4;
+    const version = RDB_VERSION_8_8;
     const envelope = new RdbEnvelope();
     scratch.begin(0, NO_TIME);
     const libraries = listLibraries(scratch.keyspace, scratch.budget).map(({ code }) => code);

@@ -55,20 +55,20 @@ const COUNTS: readonly string[] = ['lag', 'entries-read'];
 const SOME: Decoded = { type: ':', text: 'some' };
 
 /** XINFO's reply without fields added by newer versions. */
-function withoutActivity(reply: Decoded): Decoded {
+function withoutNewerFields(reply: Decoded): Decoded {
   const { type, items } = reply;
   if (items === undefined) return reply;
-  const kept = items.filter((item, i) => !isActivity(item) && !isActivity(items[i - 1]));
-  return { type, items: kept.map(withoutActivity) };
+  const kept = items.filter((item, i) => !isNewer(item) && !isNewer(items[i - 1]));
+  return { type, items: kept.map(withoutNewerFields) };
 }
 
 /** The part of XINFO's reply that 7.0 and newer versions have in common. */
 export function ofBothVersions(reply: Decoded): Decoded {
-  return withoutLag(withoutActivity(reply));
+  return withoutLag(withoutNewerFields(reply));
 }
 
-function isActivity(item: Decoded | undefined): boolean {
-  return item?.text === 'active-time' || item?.text === 'inactive';
+function isNewer(item: Decoded | undefined): boolean {
+  return /^(active-time|inactive|nacked-count|(idmp|pids|iids)-[a-z]+)$/.test(item?.text ?? '');
 }
 
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
@@ -164,7 +164,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     reason: 'Since 7.2 XINFO tells when a consumer last got something.',
     explains: (words, ours, theirs) =>
-      isCall(words, 'XINFO') && sameReply(words, withoutActivity(ours), theirs),
+      isCall(words, 'XINFO') && sameReply(words, withoutNewerFields(ours), theirs),
     example: [
       ['XGROUP', 'CREATE', 'x', 'g', '$', 'MKSTREAM'],
       ['XGROUP', 'CREATECONSUMER', 'x', 'g', 'c'],

@@ -2,19 +2,6 @@ import { sameReply } from './comparison.ts';
 import type { Decoded } from './decode.ts';
 import { isCall, isError, KNOWN_DIFFERENCES, type KnownDifference } from './known-differences.ts';
 
-const NEWER_FIELD = /^(idmp-|pids-|iids-)/;
-
-/** XINFO's reply without the fields about features that balsa lacks. */
-function withoutNewerFields(reply: Decoded): Decoded {
-  const { type, items } = reply;
-  if (items === undefined) return reply;
-  const isNewer = (i: number): boolean =>
-    NEWER_FIELD.test(items[i]?.text ?? '') ||
-    (items[i]?.text === 'nacked-count' && items[i + 1]?.text === '0');
-  const kept = items.filter((_, i) => !isNewer(i) && !isNewer(i - 1));
-  return { type, items: kept.map(withoutNewerFields) };
-}
-
 /** The reply with every decimal fraction written with 17 digits. */
 function shortened(reply: Decoded): Decoded {
   const { type, text = '', items } = reply;
@@ -79,15 +66,6 @@ export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
     reason: 'Redis 8 does not mention arguments if an unknown command has none.',
     explains: (_, ours, theirs) => ours.text === `${theirs.text}, with args beginning with: `,
     example: [['NOPE']],
-  },
-  {
-    reason: 'XINFO STREAM has no fields about idempotent producers and no nacked-count of 0.',
-    explains: (words, ours, theirs) =>
-      isCall(words, 'XINFO', 'STREAM') && sameReply(words, ours, withoutNewerFields(theirs)),
-    example: [
-      ['XADD', 'x', '1-1', 'a', 'b'],
-      ['XINFO', 'STREAM', 'x'],
-    ],
   },
   {
     reason: 'Redis 8 words the errors for a malformed FIELDS clause differently.',

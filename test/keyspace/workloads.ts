@@ -69,6 +69,13 @@ const TEMPLATES: readonly (readonly string[])[] = [
     'XGROUP DELCONSUMER k g c',
   ],
   [
+    ...new Array<string>(30).fill('XADD k IDMP p # * f v'),
+    ...new Array<string>(20).fill('XADD k IDMP @ # MAXLEN 5 * f v'),
+    'XADD k IDMPAUTO p * f %',
+    'XADD k * f v',
+    'XCFGSET k IDMP-DURATION 1 IDMP-MAXSIZE 1#',
+  ],
+  [
     'APPEND k %',
     'SETRANGE k #000 %',
     'SETBIT k #00 1',

@@ -37,6 +37,8 @@ indexes in the file. Users, loaded scripts, shared settings and placement rules 
   --field-ttls FORM     if hash fields have a time to live, no file suits all servers. redis (default):
                         for Redis 7.4 or later; valkey: for Valkey 9 or later; drop: for all, and
                         the fields stay for ever
+  --keep-producers      also write the ids and limits of XADD IDMP, which are otherwise left out.
+                        Only balsa and Redis 8.8 or later load that file
   --force               overwrite FILE if it exists
 ${LOGIN_HELP}
 
@@ -61,13 +63,11 @@ export const exportCommand: AdminCommand = {
   run: async (args, tools) => {
     const options = readOptions(args, {
       values: ['from', 'field-ttls', ...LOGIN_OPTIONS],
-      flags: ['force', 'tls'],
+      flags: ['force', 'keep-producers', 'tls'],
     });
     const path = onlyWord(options, 'file');
     const from = addressOption(options, 'from');
-    const form = options.values.get('field-ttls') ?? 'redis';
-    if (!FORMS.includes(form))
-      throw new UsageError(`--field-ttls takes ${FORMS.join(', ')}, not '${form}'`);
+    const form = formOf(options.values);
     if (tools.world.files.exists(path) && !options.values.has('force')) {
       throw new AdminError(`${path} already exists; --force overwrites it`);
     }
@@ -96,6 +96,15 @@ export const exportCommand: AdminCommand = {
     }
   },
 };
+
+function formOf(values: ReadonlyMap<string, string>): string {
+  const form = values.get('field-ttls') ?? 'redis';
+  if (!FORMS.includes(form))
+    throw new UsageError(`--field-ttls takes ${FORMS.join(', ')}, not '${form}'`);
+  if (!values.has('keep-producers')) return form;
+  if (form === 'redis') return 'whole';
+  throw new UsageError(`--keep-producers writes a file for Redis 8.8: omit --field-ttls ${form}`);
+}
 
 /** With several groups, the file must hold no half of a transaction. */
 async function beginAll(
@@ -247,7 +256,7 @@ function report(tools: AdminTools, job: Job, { bytes, keys }: Written): number {
   reportLeftOut(tools, job);
   const any = (name: string, value: string): Source | undefined =>
     sources.find(({ facts }) => facts.get(name) === value);
-  if (any('field_deadlines', 'yes') !== undefined) {
+  if (job.form !== 'whole' && any('field_deadlines', 'yes') !== undefined) {
     const reader = version === RDB_VERSION_VALKEY_9 ? 'Valkey 9' : 'Redis 7.4';
     const effect =
       job.form === 'drop' ? 'the file lacks them' : `only ${reader} or later loads the file`;

@@ -1,6 +1,7 @@
 import { HashValue } from '../../keyspace/hash/value.ts';
 import type { Database } from '../../keyspace/keyspace.ts';
 import { dumpValue } from '../../keyspace/rdb/dump.ts';
+import { Stream } from '../../keyspace/stream/stream.ts';
 import { replyOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
 import { SetReply } from '../../resp/reply.ts';
@@ -11,6 +12,7 @@ import { getKeys } from '../key-positions.ts';
 import { type EffectWriter, MAX_EFFECT_BYTES } from './effect-writer.ts';
 import { sendHash } from './hash-effects.ts';
 import { sendMark } from './marks.ts';
+import { sendProducers } from './producer-notes.ts';
 
 /** More than any collection has, and exact as a number. */
 export const ALL: number = 2 ** 32;
@@ -35,6 +37,7 @@ export function sendKey(out: EffectWriter, db: Database, key: string): void {
     const payload = dumpValue(value, 'portable', (length) => length <= MAX_EFFECT_BYTES);
     if (payload === undefined) out.isLost = true;
     else out.command(db.index, ['RESTORE', key, `${deadline ?? 0}`, payload, 'REPLACE', 'ABSTTL']);
+    if (value instanceof Stream && !out.isLost) sendProducers(out, db.index, key, value);
   }
 }
 

@@ -8,6 +8,7 @@ import type { Deletion } from '../stream/references.ts';
 import { idReply } from '../stream/replies.ts';
 import type { Word } from './effect-writer.ts';
 import { GroupChanges, positionOf } from './group-changes.ts';
+import { changedProducers } from './producer-notes.ts';
 
 interface Trimming {
   readonly key: string;
@@ -58,18 +59,26 @@ export function deletion(call: Call): void {
   if (gone.length > 0) call.send(['XDEL', key, ...gone.map(idReply)]);
 }
 
-/** XADD and XTRIM. An approximate trim depends on a server's nodes, so it becomes an exact one. */
+/** XADD and XTRIM. */
 export function addOrTrim(call: Call): void {
+  changedProducers(call, sendEntries);
+}
+
+/** An approximate trim depends on a server's nodes, so it becomes an exact one. Returns whether anything has changed. */
+function sendEntries(call: Call): boolean {
   const { key, trim, references } = call.request as Trimming;
   const adds = call.command.name === 'xadd';
-  const old = trim === undefined ? undefined : streamAt(call, key);
+  const old = streamAt(call, key);
+  const lastId = old?.lastId;
   const untrimmed = (old?.size ?? 0) + Number(adds);
   const mayLeaveGaps = references === 'acknowledged' && old !== undefined && trim !== undefined;
   const front = mayLeaveGaps ? frontOf(call, old, trim) : [];
-  if (!(references === 'delete' ? groups(call) : call.run())) return;
+  if (!(references === 'delete' ? groups(call) : call.run())) return false;
+  const isDuplicate = adds && old !== undefined && old.lastId === lastId;
+  if (isDuplicate) return true;
   if (adds) call.send(['XADD', key, call.reply as string, ...fieldsOf(call)]);
   const stream = trim === undefined ? undefined : streamAt(call, key);
-  if (stream === undefined || stream.size === untrimmed) return;
+  if (stream === undefined || stream.size === untrimmed) return true;
   if (adds && mayLeaveGaps) front.push(stream.lastId);
   const { entries, size } = stream;
   const gaps = front.filter(
@@ -77,6 +86,7 @@ export function addOrTrim(call: Call): void {
   );
   if (size + gaps.length < untrimmed) call.send(['XTRIM', key, 'MAXLEN', `${size + gaps.length}`]);
   if (gaps.length > 0) call.send(['XDEL', key, ...gaps.map(idReply)]);
+  return true;
 }
 
 function fieldsOf(call: Call): Word[] {

@@ -9,6 +9,7 @@ import type { DataCommand, RunContext } from '../command.ts';
 import { arityError, type CommandTable, LevelError } from '../command-table.ts';
 import { beginEntry } from '../entry-budget.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
+import { isProducersNote, producersNote } from '../feed/producer-notes.ts';
 import { runRecorded } from '../feed/recorder.ts';
 import {
   deliveryTime,
@@ -19,6 +20,7 @@ import {
 import type { LoadRequest } from '../scripting/function.ts';
 import { isAboutIndexes } from '../search/replication/changes.ts';
 import { sourceDefinition } from '../search/replication/from-source.ts';
+import { idempotentAddOfSource, isIdempotentAdd } from '../stream/xadd.ts';
 import { expectAbsent, isExpectAbsent } from './expect-absent.ts';
 import { flushSlots, isFlushOfSlots } from './flush-slots.ts';
 
@@ -45,6 +47,9 @@ export function resolveForSource(
 ): ReturnType<CommandTable['resolve']> {
   if (isAboutIndexes(args)) return table.admit(sourceDefinition);
   if (isExpectAbsent(args)) return table.admit(expectAbsent);
+  if (isIdempotentAdd(args)) return table.admit(idempotentAddOfSource);
+  // Below its level a note is an XACK that does nothing.
+  if (isProducersNote(args) && !isError(table.admit(producersNote))) return producersNote;
   return isFlushOfSlots(args) ? table.admit(flushSlots) : table.resolve(args);
 }
 

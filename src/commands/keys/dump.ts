@@ -11,6 +11,8 @@ import {
 } from '../../keyspace/rdb/dump.ts';
 import type { RdbValue } from '../../keyspace/rdb/rdb-value.ts';
 import { decodedVersion, MISSING_VALUES, missingRdbType } from '../../keyspace/rdb/versions.ts';
+import { RECEIPT_STEPS } from '../../keyspace/stream/producers-rdb.ts';
+import { Stream } from '../../keyspace/stream/stream.ts';
 import { isString, sizeOf } from '../../keyspace/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
@@ -49,6 +51,7 @@ function runDump(context: RunContext, key: string): Reply {
   if (value === undefined) return null;
   const { budget } = context;
   budget.put(sizeOf(value), ELEMENT_BYTES);
+  if (value instanceof Stream) budget.spendSteps((value.producers?.size ?? 0) * RECEIPT_STEPS);
   const payload = dumpValue(value, 'oldest', (length) => {
     budget.spendSteps(length * STEPS_OF_A_BYTE);
     // Unlike a large string in a reply, the payload is a copy, and counts in full.

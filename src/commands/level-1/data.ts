@@ -7,6 +7,7 @@ import { IMPORT_KEYS, rejectsImport, rejectsNewerImport } from '../external/entr
 import type { FieldsRequest } from '../hash/fields.ts';
 import { parseFieldsLast } from '../hash/hsetex.ts';
 import { rejectsModuleValue, rejectsNewerPayload } from '../keys/dump.ts';
+import { rejectsIdempotence } from '../stream/xadd.ts';
 import type { DeleteRequest } from '../stream/xdelex.ts';
 import { NOT_A_STRING } from '../string/delex.ts';
 import type { RangeRequest } from '../string/get.ts';
@@ -77,6 +78,7 @@ export const DATA_OVERRIDES: Overrides = {
   hpexpireat: FIELDS_LAST,
   hgetex: FIELDS_LAST,
   hsetex: HSETEX,
+  xadd: { rejectsBeforeLevel5: rejectsIdempotence },
   xdelex: XDELEX,
   xackdel: XDELEX,
   [IMPORT_KEYS]: { rejectsAtLevel2: rejectsImport, rejectsBeforeLevel5: rejectsNewerImport },

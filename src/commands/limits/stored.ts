@@ -2,6 +2,7 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import {
   areSameLimits,
   type DataLimits,
+  DEFAULT_IDEMPOTENCE_LIMITS,
   DEFAULT_LIMITS,
   DEFAULT_MODULE_LIMITS,
   DEFAULT_SEARCH_LIMITS,
@@ -32,12 +33,13 @@ export function limitsOf({ programs }: Keyspace): DataLimits {
 
 /** `name=value,...`, as the log and snapshots hold limits. Values are capped. */
 export function formatLimits(limits: DataLimits): string {
-  // Earlier levels do not know the limits of modules or searches, and have their defaults.
-  const names = NAMES.filter(
-    (name) =>
-      !(name in DEFAULT_MODULE_LIMITS || name in DEFAULT_SEARCH_LIMITS) ||
-      limits[name] !== DEFAULT_LIMITS[name],
-  );
+  // Earlier levels do not know these limits, and have their defaults.
+  const later = {
+    ...DEFAULT_MODULE_LIMITS,
+    ...DEFAULT_SEARCH_LIMITS,
+    ...DEFAULT_IDEMPOTENCE_LIMITS,
+  };
+  const names = NAMES.filter((name) => !(name in later) || limits[name] !== DEFAULT_LIMITS[name]);
   return names.map((name) => `${name}=${Math.min(limits[name], HIGHEST_LIMITS[name])}`).join(',');
 }
 

@@ -9,6 +9,7 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import {
   areSameLimits,
   type DataLimits,
+  DEFAULT_IDEMPOTENCE_LIMITS,
   DEFAULT_MODULE_LIMITS,
   DEFAULT_SEARCH_LIMITS,
 } from '../../keyspace/limits.ts';
@@ -56,6 +57,7 @@ export class DataLimitsWatch {
       ...this.#checked,
       ...(this.#level <= SECOND_LEVEL && DEFAULT_MODULE_LIMITS),
       ...(this.#level < FIFTH_LEVEL && DEFAULT_SEARCH_LIMITS),
+      ...(this.#level < FIFTH_LEVEL && DEFAULT_IDEMPOTENCE_LIMITS),
     };
   }
 }

@@ -30,7 +30,11 @@ export interface LocalReplication {
   readonly replicas: LocalReplicas;
   readonly growthRefusal: ErrorReply | null;
   /** Fixes the data of an export. `done` gets its facts, or an error. */
-  beginExport(session: Client, form: FieldDeadlineForm, done: (reply: Reply) => void): void;
+  beginExport(
+    session: Client,
+    form: FieldDeadlineForm | 'whole',
+    done: (reply: Reply) => void,
+  ): void;
   /** `done` gets some records, or after the last the number of keys. */
   nextOfExport(session: Client, done: (reply: Reply) => void): void;
   /** The client is still there, though it reads nothing now. */

@@ -5,11 +5,10 @@ import { DEFERRED } from '../local.ts';
 import { raftCommand } from '../raft/facts.ts';
 import { matchSubcommand } from '../raft/subcommand.ts';
 import { exclusion } from './exclusions.ts';
-import type { FieldDeadlineForm } from './local-replication.ts';
 
 const WRONG_ARITY: ErrorReply = wrongArity('raft.export');
 const UNKNOWN: ErrorReply = new ErrorReply('ERR RAFT.EXPORT supports BEGIN / NEXT / KEEP only');
-const FORMS: readonly FieldDeadlineForm[] = ['redis', 'valkey', 'drop'];
+const FORMS = ['redis', 'valkey', 'drop', 'whole'] as const;
 
 export const raftExport: LocalCommand = raftCommand({
   name: 'raft.export',
@@ -18,7 +17,7 @@ export const raftExport: LocalCommand = raftCommand({
   flags: ['admin', 'noscript', 'no_multi', 'loading', 'stale', 'module'],
   summary: 'Streams the keys of this node as records of an RDB file; used by balsa-admin export.',
   complexity: 'BEGIN: O(N) with N changed keys; NEXT: O(N) with N bytes returned.',
-  syntax: '<BEGIN <REDIS | VALKEY | DROP> | NEXT | KEEP>',
+  syntax: '<BEGIN <REDIS | VALKEY | DROP | WHOLE> | NEXT | KEEP>',
   run(context, args) {
     if (args.count === 1) return WRONG_ARITY;
     const { node, session } = context;

@@ -2,10 +2,12 @@ import type { Command } from '../command.ts';
 import { xack } from './xack.ts';
 import { xadd } from './xadd.ts';
 import { xautoclaim } from './xautoclaim.ts';
+import { xcfgset } from './xcfgset.ts';
 import { xclaim } from './xclaim.ts';
 import { xdel } from './xdel.ts';
 import { xackdel, xdelex } from './xdelex.ts';
 import { xgroup } from './xgroup.ts';
+import { xidmprecord } from './xidmprecord.ts';
 import { xinfo } from './xinfo.ts';
 import { xlen } from './xlen.ts';
 import { xnack } from './xnack.ts';
@@ -21,10 +23,12 @@ export const streamCommands: readonly Command[] = [
   xackdel,
   xadd,
   xautoclaim,
+  xcfgset,
   xclaim,
   xdel,
   xdelex,
   xgroup,
+  xidmprecord,
   xinfo,
   xlen,
   xnack,

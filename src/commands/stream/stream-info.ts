@@ -1,3 +1,4 @@
+import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { Budget } from '../../budget/budget.ts';
 import { type Consumer, type ConsumerGroup, UNKNOWN_READ } from '../../keyspace/stream/group.ts';
 import { MAX_ID, type StreamId } from '../../keyspace/stream/id.ts';
@@ -5,8 +6,10 @@ import type { Stream } from '../../keyspace/stream/stream.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, MapReply, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
+import type { RunContext } from '../command.ts';
 import { subcommandError } from './errors.ts';
-import type { StreamAndGroup } from './lookup.ts';
+import { producerFactsOf } from './idempotence.ts';
+import { type StreamAndGroup, timeOf } from './lookup.ts';
 import { chargedEntry, entryReply, idReply } from './replies.ts';
 
 export interface StreamInfoRequest {
@@ -37,8 +40,13 @@ function readFull(args: Args): number | undefined | ErrorReply {
   return count < 0 ? DEFAULT_COUNT : count;
 }
 
-export function runStreamInfo(budget: Budget, stream: Stream, { full }: StreamInfoRequest): Reply {
+export function runStreamInfo(
+  context: RunContext,
+  stream: Stream,
+  { full }: StreamInfoRequest,
+): Reply {
   if (isError(full)) return full;
+  const { budget } = context;
   const { entries } = stream;
   const facts: (readonly [Reply, Reply])[] = [
     ['length', stream.size],
@@ -48,6 +56,7 @@ export function runStreamInfo(budget: Budget, stream: Stream, { full }: StreamIn
     ['max-deleted-entry-id', idReply(stream.maxDeletedId)],
     ['entries-added', stream.entriesAdded],
     ['recorded-first-entry-id', idReply(entries.first)],
+    ...(context.keyspace.level >= FIFTH_LEVEL ? producerFacts(context, stream) : []),
   ];
   if (full === undefined) {
     facts.push(['groups', stream.groups.length]);
@@ -59,10 +68,25 @@ export function runStreamInfo(budget: Budget, stream: Stream, { full }: StreamIn
     facts.push(['entries', firstEntries(budget, stream, full)]);
     facts.push([
       'groups',
-      stream.groups.map((group) => groupReply(budget, { stream, group }, full)),
+      stream.groups.map((group) => groupReply(context, { stream, group }, full)),
     ]);
   }
   return new MapReply(facts);
+}
+
+function producerFacts(context: RunContext, stream: Stream): (readonly [Reply, Reply])[] {
+  const { duration, maxSize, added, duplicates } = producerFactsOf(context.keyspace, stream);
+  const { producers = 0, receipts = 0 } = stream.producers?.tracked(timeOf(context)) ?? {};
+  // It has gone through the expired ones.
+  context.budget.find((stream.producers?.size ?? 0) - receipts);
+  return [
+    ['idmp-duration', duration],
+    ['idmp-maxsize', maxSize],
+    ['pids-tracked', producers],
+    ['iids-tracked', receipts],
+    ['iids-added', added],
+    ['iids-duplicates', duplicates],
+  ];
 }
 
 /**
@@ -90,7 +114,11 @@ function firstEntries(budget: Budget, stream: Stream, count: number): Reply[] {
   return replies;
 }
 
-function groupReply(budget: Budget, { stream, group }: StreamAndGroup, count: number): Reply {
+function groupReply(
+  { budget, keyspace }: RunContext,
+  { stream, group }: StreamAndGroup,
+  count: number,
+): Reply {
   budget.answer(1, INFO_BYTES);
   const { name, lastId, entriesRead, pending, consumers } = group;
   const shown: Reply[] = [];
@@ -104,8 +132,9 @@ function groupReply(budget: Budget, { stream, group }: StreamAndGroup, count: nu
     ['entries-read', entriesRead === UNKNOWN_READ ? null : entriesRead],
     ['lag', stream.lag(group) ?? null],
     ['pel-count', pending.size],
-    // Clients for Redis 7 may reject a field that they do not know.
-    ...(group.releasedCount > 0 ? [['nacked-count', group.releasedCount] as const] : []),
+    ...(keyspace.level >= FIFTH_LEVEL || group.releasedCount > 0
+      ? [['nacked-count', group.releasedCount] as const]
+      : []),
     ['pending', shown],
     ['consumers', consumers.map((consumer) => consumerReply(budget, { group, consumer }, count))],
   ]);

@@ -82,7 +82,7 @@ const stream: DataCommand = dataCommand<StreamInfoRequest>({
   parse: parseStreamInfo,
   run: (context, request) => {
     const stream = requireStream(context, request.key);
-    return isError(stream) ? stream : runStreamInfo(context.budget, stream, request);
+    return isError(stream) ? stream : runStreamInfo(context, stream, request);
   },
 });
 

@@ -112,8 +112,6 @@ export const TUNING_PARAMETERS: readonly Parameter[] = [
     int('array-slice-size', 4096, 256, 65536),
     int('array-sparse-kmax', 10, 0, 256),
     int('array-sparse-kmin', 5, 0, 256),
-    int('stream-idmp-duration', 100, 1, 86400),
-    int('stream-idmp-maxsize', 100, 1, 10000),
     no('vset-force-single-threaded-execution'),
     text('rdma-bind'),
     int('rdma-completion-vector', -1, -1, 1024),

@@ -1,5 +1,6 @@
 import { UNKNOWN_READ } from '../stream/group.ts';
 import { compareIds, MIN_ID, type StreamId, type Uint64 } from '../stream/id.ts';
+import { takeProducers } from '../stream/producers-rdb.ts';
 import { type DecodedNode, NodeDecoder } from './decode-node.ts';
 import { demand } from './malformed.ts';
 import { ID_BYTES, idText, readId, unpackId } from './packed-id.ts';
@@ -52,26 +53,9 @@ export function decodeStream(reader: Reader, form: StreamForm, isOfFile = false)
     names.add(group.name);
     groups.push(group);
   }
-  if (form >= 4) skipProducers(reader);
+  const rest = form >= 4 ? { producers: takeProducers(reader) } : {};
   const saved = nodes.map((node) => node.saved);
-  return { type: 'stream', nodes: saved, lastId, maxDeletedId, entriesAdded, groups };
-}
-
-/** Skips what `XADD IDMP` remembers of its producers. No command here could use it. */
-function skipProducers(reader: Reader): void {
-  // How long and how many ids are remembered.
-  reader.unsigned();
-  reader.unsigned();
-  for (let producers = reader.count(2); producers > 0; producers--) {
-    reader.bytes();
-    for (let ids = reader.count(3); ids > 0; ids--) {
-      reader.bytes();
-      readId(reader);
-    }
-  }
-  // How many were added, and how many were duplicates.
-  reader.unsigned();
-  reader.unsigned();
+  return { type: 'stream', nodes: saved, lastId, maxDeletedId, entriesAdded, groups, ...rest };
 }
 
 function readNodes(reader: Reader): DecodedNode[] {

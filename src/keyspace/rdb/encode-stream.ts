@@ -10,16 +10,14 @@ import {
   textLength,
   textStart,
 } from '../stream/node.ts';
+import { encodeProducers } from '../stream/producers-rdb.ts';
 import type { Stream } from '../stream/stream.ts';
 import { ListpackWriter } from './listpack-writer.ts';
 import { packId } from './packed-id.ts';
 import type { Writer } from './writer.ts';
 
-/** That of Redis 7.0, of 7.2, which has consumers' active times, or of 8.8, which has released entries. */
+/** That of Redis 7.0, of 7.2, which has consumers' active times, or of 8.8, which has released entries and producers. */
 type WrittenForm = 2 | 3 | 5;
-
-/** Redis's defaults for how long and how many ids XADD IDMP remembers; no producers; two counters. */
-const NO_PRODUCERS: readonly number[] = [100, 100, 0, 0, 0];
 
 export function encodeStream(stream: Stream, form: WrittenForm, writer: Writer): void {
   writer.length(stream.entries.nodeCount);
@@ -41,7 +39,7 @@ export function encodeStreamEnd(stream: Stream, form: WrittenForm, writer: Write
   writer.length(stream.entriesAdded);
   writer.length(stream.groups.length);
   for (const group of stream.groups) encodeGroup(group, form, writer);
-  if (form === 5) for (const number of NO_PRODUCERS) writer.length(number);
+  if (form === 5) encodeProducers(stream.producers, writer);
 }
 
 function encodeNode(saved: SavedNode): Buffer {

@@ -91,4 +91,6 @@ export interface RdbStream {
   readonly maxDeletedId: StreamId;
   readonly entriesAdded: Uint64;
   readonly groups: readonly RdbGroup[];
+  /** What `XADD IDMP` remembers, still encoded. Absent in the forms before Redis 8.6. */
+  readonly producers?: Buffer;
 }

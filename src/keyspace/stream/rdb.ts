@@ -1,8 +1,15 @@
+import { FIFTH_LEVEL, NEWEST_LEVEL } from '../../base/feature-level.ts';
 import { buildStream, extendStream } from '../rdb/build-stream.ts';
-import { type Decoder, type RdbCodec, SLICE_BYTES, type Slices } from '../rdb/codec.ts';
+import {
+  type BuildContext,
+  type Decoder,
+  type RdbCodec,
+  SLICE_BYTES,
+  type Slices,
+} from '../rdb/codec.ts';
 import { decodeStream, type StreamForm } from '../rdb/decode-stream.ts';
 import { encodeStream, encodeStreamEnd, encodeStreamNode } from '../rdb/encode-stream.ts';
-import { demand } from '../rdb/malformed.ts';
+import { demand, Malformed } from '../rdb/malformed.ts';
 import {
   RDB_STREAM,
   RDB_STREAM_2,
@@ -19,6 +26,8 @@ import type { RdbStream } from '../rdb/rdb-value.ts';
 import type { Writer } from '../rdb/writer.ts';
 import { RESTORED_ELEMENT_BYTES } from '../types/costs.ts';
 import { compareIds } from './id.ts';
+import { type Producers, UNUSED_FACTS } from './producers.ts';
+import { buildProducers } from './producers-rdb.ts';
 import type { Stream } from './stream.ts';
 
 const CONSUMER_STEPS = 8000;
@@ -41,14 +50,27 @@ export const streamRdb: RdbCodec<Stream, RdbStream> = {
       }
     }
   },
-  build: (decoded, { level }) => ({ kind: 'value', value: buildStream(decoded, level) }),
-  extend(value, part, { level }) {
-    if (!follows(value, part)) return false;
-    extendStream(value, part, level);
+  build(decoded, context) {
+    const producers = producersOf(decoded, context);
+    if (producers instanceof Malformed) return { kind: 'malformed', problem: producers.message };
+    const value = buildStream(decoded, context.level);
+    value.producers = producers;
+    return { kind: 'value', value };
+  },
+  extend(value, part, context) {
+    const producers = producersOf(part, context);
+    if (!follows(value, part) || producers instanceof Malformed) return false;
+    extendStream(value, part, context.level);
+    if (producers !== undefined) {
+      // A snapshot may hold the earlier parts already, and must hear of each receipt.
+      const own = value.useProducers(producers.facts);
+      for (const receipt of producers.from(0)) own.put(receipt);
+    }
     return true;
   },
   dump(value, writer, form) {
-    if (form !== 'portable' && value.groups.some(({ releasedCount }) => releasedCount > 0)) {
+    const hasReleased = value.groups.some(({ releasedCount }) => releasedCount > 0);
+    if (form !== 'portable' && (hasReleased || value.producers !== undefined)) {
       writer.byte(RDB_STREAM_5);
       encodeStream(value, 5, writer);
       return RDB_VERSION_8_8;
@@ -57,7 +79,10 @@ export const streamRdb: RdbCodec<Stream, RdbStream> = {
     encodeStream(value, form === 'newest' ? 3 : 2, writer);
     return form === 'newest' ? RDB_VERSION_7_2 : RDB_VERSION_7_0;
   },
-  recordType: (_value, version) => (version === RDB_VERSION_7_0 ? RDB_STREAM_2 : RDB_STREAM_3),
+  recordType({ producers }, version) {
+    if (version === RDB_VERSION_8_8 && producers !== undefined) return RDB_STREAM_5;
+    return version === RDB_VERSION_7_0 ? RDB_STREAM_2 : RDB_STREAM_3;
+  },
   record,
 };
 
@@ -79,6 +104,25 @@ function decoderOf(type: number): Decoder<RdbStream> {
   };
 }
 
+/** Undefined: the level drops them, or the stream behaves the same without. */
+function producersOf(
+  decoded: RdbStream,
+  { level = NEWEST_LEVEL, limits, costs }: BuildContext,
+): Producers | undefined | Malformed {
+  if (decoded.producers === undefined || level < FIFTH_LEVEL) return undefined;
+  try {
+    const producers = buildProducers(decoded.producers, costs);
+    const isDefault =
+      limits === undefined ||
+      (limits.streamIdmpDuration === UNUSED_FACTS.duration &&
+        limits.streamIdmpMaxsize === UNUSED_FACTS.maxSize);
+    return producers.isBlank && isDefault ? undefined : producers;
+  } catch (error) {
+    if (error instanceof Malformed) return error;
+    throw error;
+  }
+}
+
 function follows(stream: Stream, { nodes: [next] }: RdbStream): boolean {
   if (stream.groups.length > 0 || next === undefined) return false;
   return compareIds(stream.entries.last, next.first) < 0;
@@ -91,5 +135,6 @@ function* record(value: Stream, writer: Writer, type: number): Slices {
     encodeStreamNode(nodes.at(i).save(), writer);
     if (writer.size >= SLICE_BYTES) yield;
   }
-  encodeStreamEnd(value, type === RDB_STREAM_3 ? 3 : 2, writer);
+  if (type === RDB_STREAM_5) encodeStreamEnd(value, 5, writer);
+  else encodeStreamEnd(value, type === RDB_STREAM_3 ? 3 : 2, writer);
 }

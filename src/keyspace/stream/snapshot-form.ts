@@ -8,7 +8,14 @@ import { compareIds } from './id.ts';
 import { idAt } from './id-list.ts';
 import { type IdChunk, IdTable } from './id-table.ts';
 import type { StreamNode } from './node.ts';
+import type { ProducerFacts } from './producers.ts';
 import { StreamParts } from './snapshot-parts.ts';
+import {
+  decodeProducerFacts,
+  decodeReceiptPage,
+  type LoadedReceipts,
+  makeProducers,
+} from './snapshot-producers.ts';
 import {
   CHUNK,
   decodeChunk,
@@ -23,15 +30,16 @@ import {
   makeGroup,
   NODE,
   PAGE,
+  RECEIPTS,
 } from './snapshot-records.ts';
 import { Stream } from './stream.ts';
 
-/** A stream without groups whose only node has at most this many bytes is kept in one piece. */
+/** A stream without groups and producers is kept in one piece if its only node has at most this many bytes. */
 const SMALL_NODE_BYTES = 1024;
 
 function isSmall(stream: Stream): boolean {
   const { nodes } = stream.entries;
-  if (stream.groups.length > 0 || nodes.count > 1) return false;
+  if (stream.groups.length > 0 || stream.producers !== undefined || nodes.count > 1) return false;
   return nodes.count === 0 || nodes.at(nodes.start).used <= SMALL_NODE_BYTES;
 }
 
@@ -85,12 +93,16 @@ class StreamLoader implements ValueLoader {
   readonly #nodes: { readonly part: number; readonly node: StreamNode }[] = [];
   /** By the number of the group's own part. */
   readonly #groups: Map<number, LoadedGroup> = new Map();
+  readonly #producers: { readonly facts: ProducerFacts; readonly size: number } | undefined;
+  readonly #receipts: LoadedReceipts[] = [];
 
   constructor(id: number, header: ByteReader, { changes }: LoadContext) {
     decodeFacts(this.#stream, header);
     const size = header.varint();
     const nodes = header.varint();
     this.#expected = { size, nodes, groups: header.varint() };
+    if (header.remaining > 0)
+      this.#producers = { facts: decodeProducerFacts(header), size: header.varint() };
     this.parts = new StreamParts(changes, this.#stream, id);
   }
 
@@ -106,6 +118,8 @@ class StreamLoader implements ValueLoader {
       pages.set(from.varint(), { part, consumers: decodePage(from) });
     } else if (what === CHUNK) {
       this.#group(from.varint()).chunks.push({ part, chunk: decodeChunk(from) });
+    } else if (what === RECEIPTS) {
+      this.#receipts.push(decodeReceiptPage(part, from));
     } else {
       throw new Malformed(`a part of a stream of the unknown kind ${what}`);
     }
@@ -125,6 +139,7 @@ class StreamLoader implements ValueLoader {
     const { size, nodes, groups } = this.#expected;
     this.#demand(entries.nodeCount === nodes && stream.size === size, 'nodes');
     this.#demand(stream.groups.length === groups, 'groups');
+    this.#addProducers();
     this.parts.restored();
     stream.parts = this.parts;
     return stream;
@@ -150,6 +165,18 @@ class StreamLoader implements ValueLoader {
       pages: ordered.map((page) => page.part),
       chunks: chunks.map((chunk) => chunk.part),
     });
+  }
+
+  #addProducers(): void {
+    if (this.#producers === undefined) {
+      this.#demand(this.#receipts.length === 0, 'producers');
+      return;
+    }
+    const producers = makeProducers(this.#producers.facts, this.#receipts, (part, page) =>
+      this.parts.attachReceipts(part, page),
+    );
+    this.#demand(producers.size === this.#producers.size, 'receipts');
+    this.#stream.producers = producers;
   }
 
   #group(part: number): LoadedGroup {

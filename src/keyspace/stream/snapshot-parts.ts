@@ -5,7 +5,9 @@ import { KIND_STREAM } from '../snapshot/value-parts.ts';
 import type { ConsumerGroup } from './group.ts';
 import { IdChunk } from './id-table.ts';
 import { StreamNode } from './node.ts';
+import { ReceiptPage } from './producers.ts';
 import { ConsumerPage, GroupParts } from './snapshot-group-parts.ts';
+import { encodeProducerFacts, encodeReceiptPage } from './snapshot-producers.ts';
 import {
   CHUNK,
   encodeChunk,
@@ -16,17 +18,20 @@ import {
   GROUP,
   NODE,
   PAGE,
+  RECEIPTS,
 } from './snapshot-records.ts';
 import type { Stream, StreamWatch } from './stream.ts';
 
-type StreamItem = StreamNode | GroupParts | ConsumerPage | IdChunk;
+type StreamItem = StreamNode | GroupParts | ConsumerPage | IdChunk | ReceiptPage;
 
 /**
- * A stream in snapshots: a part for each node, and for each group those of {@link GroupParts}.
+ * A stream in snapshots: a part for each node and each page of receipts, and for each group those
+ * of {@link GroupParts}.
  * Nodes and pending entries are ordered by id, groups by name, so their order is not stored. A part
  * starts with a byte that gives its type.
  *
- * The header is the stream's own data, then the numbers of entries, nodes and groups.
+ * The header is the stream's own data, then the numbers of entries, nodes and groups. If it has
+ * producers, their facts and the number of receipts follow.
  */
 export class StreamParts extends NumberedParts<StreamItem> implements StreamWatch {
   readonly kind: typeof KIND_STREAM = KIND_STREAM;
@@ -46,6 +51,7 @@ export class StreamParts extends NumberedParts<StreamItem> implements StreamWatc
     for (const group of this.#stream.groups) {
       this.#enter(group, (item) => this.adopt(item));
     }
+    for (const page of this.#stream.producers?.pages ?? []) this.adopt(page);
     this.freezeAll(this.end);
     this.changes.enlist(this);
     return this;
@@ -88,6 +94,11 @@ export class StreamParts extends NumberedParts<StreamItem> implements StreamWatc
     this.restore(part, node);
   }
 
+  /** The same for a page of receipts. */
+  attachReceipts(part: number, page: ReceiptPage): void {
+    this.restore(part, page);
+  }
+
   /** Gives a loaded group the numbers of its own part, its pages and its chunks. */
   attachGroup(
     group: ConsumerGroup,
@@ -117,6 +128,10 @@ export class StreamParts extends NumberedParts<StreamItem> implements StreamWatc
     into.varint(this.#stream.size);
     into.varint(this.#stream.entries.nodeCount);
     into.varint(this.#stream.groups.length);
+    const { producers } = this.#stream;
+    if (producers === undefined) return;
+    encodeProducerFacts(producers.facts, into);
+    into.varint(producers.size);
   }
 
   encode(part: number, into: ByteWriter): boolean {
@@ -129,6 +144,9 @@ export class StreamParts extends NumberedParts<StreamItem> implements StreamWatc
       into.byte(CHUNK);
       into.varint(this.#owners[part] ?? 0);
       encodeChunk(item, into);
+    } else if (item instanceof ReceiptPage) {
+      into.byte(RECEIPTS);
+      encodeReceiptPage(item, into);
     } else if (item instanceof ConsumerPage) {
       into.byte(PAGE);
       into.varint(item.owner.part);

@@ -15,6 +15,7 @@ export const NODE = 1;
 export const GROUP = 2;
 export const PAGE = 3;
 export const CHUNK = 4;
+export const RECEIPTS = 5;
 
 const pair: Uint32Array = new Uint32Array(2);
 

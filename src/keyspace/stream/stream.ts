@@ -22,14 +22,18 @@ import {
 } from './id.ts';
 import type { StreamLimits } from './limits.ts';
 import { indexOfName, insertByName } from './names.ts';
+import type { StreamNode } from './node.ts';
 import type { NodeWatch } from './nodes.ts';
-import { StreamGroupsUndo, StreamNodesUndo } from './undo.ts';
+import { type ProducerFacts, Producers, type ReceiptPage } from './producers.ts';
+import { StreamGroupsUndo, StreamNodesUndo, StreamProducersUndo } from './undo.ts';
 
 /** Approximate memory of a stream without entries and groups, with half of what snapshots add. */
 const EMPTY_STREAM_BYTES = 1500;
 
 /** Snapshots that hold the stream in parts are told of changes in advance. */
 export interface StreamWatch extends NodeWatch {
+  add(item: StreamNode | ReceiptPage): void;
+  remove(item: StreamNode | ReceiptPage): void;
   addGroup(group: ConsumerGroup): void;
   /** A group is removed, and does not change afterwards. */
   removeGroup(group: ConsumerGroup): void;
@@ -46,6 +50,8 @@ export class Stream implements Collection, GroupOwner {
   /** Number of entries ever added. */
   entriesAdded: number | bigint = 0;
   groupBytes = 0;
+  /** Undefined until the stream is first used or configured for `XADD IDMP`. */
+  producers: Producers | undefined = undefined;
   /** Set while a transaction may be rolled back. */
   undo: StreamGroupsUndo | undefined = undefined;
   /** Set while the stream is copied to another Raft group. */
@@ -53,6 +59,7 @@ export class Stream implements Collection, GroupOwner {
   /** In name order. */
   readonly #groups: ConsumerGroup[] = [];
   #parts: StreamWatch | undefined = undefined;
+  #producersUndo: StreamProducersUndo | undefined = undefined;
 
   constructor(entries: StreamEntries = new StreamEntries()) {
     this.entries = entries;
@@ -70,6 +77,14 @@ export class Stream implements Collection, GroupOwner {
   set parts(parts: StreamWatch | undefined) {
     this.#parts = parts;
     this.entries.nodes.parts = parts;
+    if (this.producers !== undefined) this.producers.parts = parts;
+  }
+
+  /** Its producers, which start with these facts if it has none yet. */
+  useProducers(facts: ProducerFacts): Producers {
+    this.producers ??= new Producers(facts);
+    this.producers.parts = this.#parts;
+    return this.producers;
   }
 
   /** The groups in name order. */
@@ -157,7 +172,8 @@ export class Stream implements Collection, GroupOwner {
   }
 
   memory(): number {
-    return EMPTY_STREAM_BYTES + this.entries.nodes.memory + this.groupBytes;
+    const producerBytes = this.producers?.memory() ?? 0;
+    return EMPTY_STREAM_BYTES + this.entries.nodes.memory + this.groupBytes + producerBytes;
   }
 
   track(log: UndoLog): () => Stream {
@@ -166,10 +182,13 @@ export class Stream implements Collection, GroupOwner {
     const groups = new StreamGroupsUndo(log, this.#groups);
     this.entries.nodes.undo = nodes;
     this.undo = groups;
+    const producers = this.producers && new StreamProducersUndo(log, this.producers);
+    this.#producersUndo = producers;
     return () => {
       const stream = Object.assign(new Stream(), { lastId, maxDeletedId, entriesAdded });
       for (const node of nodes.restore(this.entries.nodes.toArray())) stream.entries.adopt(node);
       for (const group of groups.restore()) stream.addGroup(group);
+      stream.producers = producers?.restore();
       return stream;
     };
   }
@@ -177,6 +196,8 @@ export class Stream implements Collection, GroupOwner {
   untrack(): void {
     this.entries.nodes.undo = undefined;
     this.undo = undefined;
+    this.#producersUndo?.close();
+    this.#producersUndo = undefined;
   }
 
   copy(): Stream {
@@ -185,6 +206,7 @@ export class Stream implements Collection, GroupOwner {
     copy.maxDeletedId = this.maxDeletedId;
     copy.entriesAdded = this.entriesAdded;
     for (const group of this.#groups) copy.addGroup(group.copy());
+    copy.producers = this.producers?.copy();
     return copy;
   }
 
@@ -209,6 +231,7 @@ export class Stream implements Collection, GroupOwner {
       return true;
     });
     for (const group of this.#groups) group.feed(sink);
+    this.producers?.feed(sink);
   }
 
   /** Whether an entry at or after `id` may have been deleted individually. */

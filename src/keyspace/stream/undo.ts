@@ -3,6 +3,7 @@ import type { UndoLog } from '../undo/undoable.ts';
 import type { ConsumerGroup, GroupUndo } from './group.ts';
 import { compareParts, type StreamId } from './id.ts';
 import type { StreamNode } from './node.ts';
+import { type HeldReceipt, type ProducerFacts, Producers, receiptBytes } from './producers.ts';
 
 /** Records changes to the nodes of a stream, from which the earlier nodes can be rebuilt. */
 export class StreamNodesUndo {
@@ -146,4 +147,38 @@ export class StreamGroupsUndo implements GroupUndo {
   #copyOf({ name }: ConsumerGroup): ConsumerGroup {
     return this.#groups.get(name) ?? fail('a group is restored before its content');
   }
+}
+
+/** Keeps the receipts that are removed. Those that are added have later places. */
+export class StreamProducersUndo {
+  readonly #log: UndoLog;
+  readonly #current: Producers;
+  readonly #facts: ProducerFacts;
+  readonly #end: number;
+  readonly #removed: HeldReceipt[] = [];
+
+  constructor(log: UndoLog, current: Producers) {
+    this.#log = log;
+    this.#current = current;
+    this.#facts = current.facts;
+    this.#end = current.nextPlace;
+    current.listeners.add(this.#keep);
+  }
+
+  close(): void {
+    this.#current.listeners.delete(this.#keep);
+  }
+
+  /** A copy of the producers as they were. */
+  restore(): Producers {
+    const left = [...this.#current.from(0)].filter(({ place }) => place < this.#end);
+    const receipts = left.concat(this.#removed).sort((a, b) => a.place - b.place);
+    return Producers.of(this.#facts, receipts);
+  }
+
+  readonly #keep = (receipt: HeldReceipt): void => {
+    if (receipt.place >= this.#end) return;
+    this.#removed.push(receipt);
+    this.#log.retain(receiptBytes(receipt));
+  };
 }

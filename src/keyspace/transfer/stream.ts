@@ -1,4 +1,4 @@
-import { SECOND_LEVEL } from '../../base/feature-level.ts';
+import { FIFTH_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import type { ByteReader } from '../snapshot/byte-reader.ts';
 import type { ConsumerGroup } from '../stream/group.ts';
 import { formatId } from '../stream/id.ts';
@@ -25,6 +25,13 @@ import {
   putGroup,
   REMOVE_GROUP,
 } from './stream-groups.ts';
+import {
+  PRODUCER_FACTS,
+  ProducersSender,
+  PUT_RECEIPT,
+  patchProducers,
+  REMOVE_RECEIPT,
+} from './stream-producers.ts';
 
 /** The operation for the stream's own ids and counter. This number is in logs forever. */
 const FACTS = 1;
@@ -38,26 +45,29 @@ export class StreamSender implements Sender {
   readonly #stream: Stream;
   readonly #entries: EntriesSender;
   readonly #groups: GroupsSender;
+  readonly #producers: ProducersSender;
   #sentFacts = '';
 
   constructor(stream: Stream) {
     this.#stream = stream;
     this.#entries = new EntriesSender(stream.entries.nodes);
     this.#groups = new GroupsSender(stream);
+    this.#producers = new ProducersSender(stream);
   }
 
   get isValid(): boolean {
-    return this.#entries.isValid && this.#groups.isValid;
+    return this.#entries.isValid && this.#groups.isValid && this.#producers.isValid;
   }
 
   get backlog(): number {
     const facts = factsOf(this.#stream) === this.#sentFacts ? 0 : FACTS_COST;
-    return facts + this.#entries.backlog + this.#groups.backlog;
+    return facts + this.#entries.backlog + this.#groups.backlog + this.#producers.backlog;
   }
 
   write(patch: PatchWriter): void {
     this.#entries.write(patch);
     this.#groups.write(patch);
+    this.#producers.write(patch);
     const facts = factsOf(this.#stream);
     if (facts === this.#sentFacts || !patch.begin(FACTS, FACTS_COST)) return;
     encodeFacts(this.#stream, patch.into);
@@ -67,6 +77,7 @@ export class StreamSender implements Sender {
   close(): void {
     this.#entries.close();
     this.#groups.close();
+    this.#producers.close();
   }
 }
 
@@ -98,6 +109,12 @@ export function patchStream(old: Value | undefined, from: ByteReader, { level }:
       case REMOVE_GROUP:
         demand(stream.removeGroup(from.text()), 'no such group');
         group = undefined;
+        break;
+      case PRODUCER_FACTS:
+      case PUT_RECEIPT:
+      case REMOVE_RECEIPT:
+        demand(level >= FIFTH_LEVEL, 'an unknown operation');
+        patchProducers(stream, operation, from);
         break;
       default:
         demand(group !== undefined, 'an operation outside a group');

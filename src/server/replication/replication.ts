@@ -1,9 +1,5 @@
 import type { SyncWishes } from '../../commands/feed/local-replicas.ts';
-import type {
-  FieldDeadlineForm,
-  LoadSize,
-  LocalReplication,
-} from '../../commands/load/local-replication.ts';
+import type { LoadSize, LocalReplication } from '../../commands/load/local-replication.ts';
 import type { LocalSession } from '../../commands/local.ts';
 import { ErrorReply, isError, MapReply, OK, type Reply } from '../../resp/reply.ts';
 import { randomDigits } from '../../world/random-digits.ts';
@@ -89,7 +85,7 @@ export class Replication implements LocalReplication {
     return this.#server.facts.growthRefusal;
   }
 
-  beginExport({ id }: LocalSession, form: FieldDeadlineForm, done: (reply: Reply) => void): void {
+  beginExport({ id }: LocalSession, form: ExportForm, done: (reply: Reply) => void): void {
     this.begin(id, form, (facts) => done(isError(facts) ? facts : factsReply(facts)));
   }
 

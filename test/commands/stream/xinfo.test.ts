@@ -16,6 +16,11 @@ function keysOf(reply: Reply | undefined): unknown {
   return reply instanceof MapReply ? reply.pairs.map(([key]) => key) : reply;
 }
 
+const UNUSED_PRODUCERS = [
+  ...['idmp-duration', 100, 'idmp-maxsize', 100, 'pids-tracked', 0],
+  ...['iids-tracked', 0, 'iids-added', 0, 'iids-duplicates', 0],
+];
+
 t.test('XINFO STREAM says what a stream holds', async (t) => {
   const h = withGroup();
   h.call('XDEL', 's', '1');
@@ -34,6 +39,7 @@ t.test('XINFO STREAM says what a stream holds', async (t) => {
     3,
     'recorded-first-entry-id',
     '2-0',
+    ...UNUSED_PRODUCERS,
     'groups',
     1,
     'first-entry',
@@ -47,7 +53,7 @@ t.test('XINFO STREAM of an empty stream has no entries to show', async (t) => {
   const h = new Harness();
   h.call('XGROUP', 'CREATE', 's', 'g', '$', 'MKSTREAM');
   const reply = h.call('XINFO', 'STREAM', 's');
-  t.match(reply, { 1: 0, 3: 0, 5: 1, 7: '0-0', 13: '0-0', 17: null, 19: null });
+  t.match(reply, { 1: 0, 3: 0, 5: 1, 7: '0-0', 13: '0-0', 29: null, 31: null });
 });
 
 t.test('XINFO STREAM FULL says everything', async (t) => {
@@ -68,6 +74,7 @@ t.test('XINFO STREAM FULL says everything', async (t) => {
     3,
     'recorded-first-entry-id',
     '1-0',
+    ...UNUSED_PRODUCERS,
     'entries',
     [
       ['1-0', ['f', 'v1']],
@@ -87,6 +94,8 @@ t.test('XINFO STREAM FULL says everything', async (t) => {
         1,
         'pel-count',
         1,
+        'nacked-count',
+        0,
         'pending',
         [['2-0', 'a', now, 1]],
         'consumers',
@@ -114,7 +123,7 @@ t.test('XINFO STREAM FULL shows ten of everything, or COUNT', async (t) => {
   for (let i = 1; i <= 30; i++) h.call('XADD', 's', `${i}`, 'f', 'v');
   const shown = (...words: string[]) => {
     const reply = h.call('XINFO', 'STREAM', 's', 'FULL', ...words);
-    return Array.isArray(reply) ? reply[15].length : reply;
+    return Array.isArray(reply) ? reply[27].length : reply;
   };
   t.same(
     [shown(), shown('COUNT', '3'), shown('COUNT', '0'), shown('COUNT', '-1')],
@@ -175,14 +184,15 @@ t.test('a consumer that asks and gets nothing is seen, not active', async (t) =>
 t.test('what has names is a map', async (t) => {
   const h = withGroup();
   const full = h.reply('XINFO', 'STREAM', 's', 'FULL');
-  t.match(keysOf(full), { length: 9 });
-  const groups = full instanceof MapReply ? full.pairs[8]?.[1] : undefined;
+  t.match(keysOf(full), { length: 15 });
+  const groups = full instanceof MapReply ? full.pairs[14]?.[1] : undefined;
   t.same(keysOf(Array.isArray(groups) ? groups[0] : undefined), [
     'name',
     'last-delivered-id',
     'entries-read',
     'lag',
     'pel-count',
+    'nacked-count',
     'pending',
     'consumers',
   ]);

@@ -1,5 +1,5 @@
 import type { Draw } from '../draw.ts';
-import type { Generator } from '../generator.ts';
+import type { Generator, Step, Words } from '../generator.ts';
 import { scanOptions, TAKES_ALL } from '../shared.ts';
 import { id, ids } from '../stream-ids.ts';
 import { group } from './stream-group.ts';
@@ -139,7 +139,50 @@ export const newerSortedSetCommands: readonly Generator[] = newer(
   { name: 'zrevrank', make: (d) => ['ZREVRANK', d.key('sorted-set'), d.member(), 'WITHSCORE'] },
 );
 
+/** Behind an entry from the far future, all servers give the same ids, and no id expires. */
+const FUTURE = '99999999999999';
+
+/** Two servers agree only on a stream of the future. Otherwise any stream will do. */
+function ofProducers(name: string, weight: number, make: (draw: Draw) => Words): Generator {
+  return {
+    name,
+    weight,
+    make(d): Words | Step {
+      const words = make(d);
+      if (!d.comparable) return [name.toUpperCase(), d.key('stream'), ...words];
+      const key = `messages${d.below(2)}`;
+      const first = ['XADD', key, `${FUTURE}-0`, 'first', 'entry'];
+      return { commands: [first, [name.toUpperCase(), key, ...words], ['XINFO', 'STREAM', key]] };
+    },
+  };
+}
+
+function idempotentId(draw: Draw): string {
+  return draw.chance(0.02) ? '' : draw.pick(['a', 'b', '1', '\xff']);
+}
+
+function idempotence(draw: Draw): string[] {
+  const producer = idempotentId(draw);
+  return draw.chance(0.6) ? ['IDMP', producer, idempotentId(draw)] : ['idmpauto', producer];
+}
+
 export const newerStreamCommands: readonly Generator[] = newer(
+  ofProducers('xadd', 8, (d) => [
+    ...d.some(0.15, ['NOMKSTREAM'], ['MAXLEN', String(1 + d.below(9))]),
+    ...idempotence(d),
+    ...d.some(0.04, idempotence(d), ['KEEPREF'], ['LIMIT', '1']),
+    d.chance(0.95) ? '*' : d.pick([`${FUTURE}-*`, 'x']),
+    ...d.several(2, () => [d.pick(['f', 'g']), d.pick(['1', '2'])]),
+  ]),
+  ofProducers('xcfgset', 1, (d) => [
+    ...d.some(0.5, ['IDMP-DURATION', d.pick(['1', '100', '86400', '86401', 'x'])]),
+    ...d.some(0.5, ['idmp-maxsize', d.pick(['1', '2', '3', '10000', '0'])]),
+    ...d.some(0.04, ['IDMP-MAXSIZE', '2'], ['IDMP-DURATION']),
+  ]),
+  ofProducers('xidmprecord', 2, (d) => [
+    ...[idempotentId(d), idempotentId(d)],
+    d.comparable ? d.pick([`${FUTURE}-${d.below(9)}`, FUTURE, '-']) : id(d),
+  ]),
   { name: 'xread', make: (d) => ['XREAD', 'STREAMS', d.key('stream'), '+'] },
   { name: 'xtrim', make: (d) => ['XTRIM', d.key('stream'), ...threshold(d), ...references(d)] },
   {

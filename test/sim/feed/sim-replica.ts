@@ -208,6 +208,8 @@ function describe(value: Value): string {
 /** Without where its nodes end and when consumers were seen, which Redis does not replicate either. */
 function describeStream(stream: Stream): string {
   const parts: unknown[] = [stream.lastId, stream.maxDeletedId, stream.entriesAdded];
+  const add = (part: unknown): void => void parts.push(part);
+  stream.producers?.feed({ text: add, bytes: add, number: add });
   stream.entries.walk((entry) => parts.push(entry.id, entry.fields().map(String)) > 0);
   for (const group of stream.groups) {
     parts.push(group.name, group.lastId, group.entriesRead, ...group.consumers.map((c) => c.name));

@@ -41,6 +41,7 @@ import { flood } from './clients/flood.ts';
 import { local } from './clients/local.ts';
 import { locks } from './clients/locks.ts';
 import { crossModelled, modelled } from './clients/modelled.ts';
+import { producers } from './clients/producers.ts';
 import { QUEUES } from './clients/queues.ts';
 import { replicas } from './clients/replicas.ts';
 import { scripts } from './clients/scripts.ts';
@@ -103,6 +104,7 @@ export const CLIENTS: readonly Feature[] = [
   ...COPIES,
   ...DEPLOYMENTS.clients,
   ...BLOOM,
+  producers,
   ...DOCUMENTS,
 ];
 

@@ -20,6 +20,7 @@ const SHOWS_TIME: ReadonlyMap<string, Test> = new Map([
   ['hpttl', always],
   ['xpending', always],
   ['xinfo|consumers', always],
+  ['xinfo|stream', always],
   ['xadd', always],
   ['expireat', always],
   ['pexpireat', always],

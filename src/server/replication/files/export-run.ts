@@ -1,7 +1,8 @@
+import { FIFTH_LEVEL, FIRST_LEVEL } from '../../../base/feature-level.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { FieldDeadlineForm } from '../../../commands/load/local-replication.ts';
 import type { FeedState } from '../../../keyspace/feed.ts';
-import { RDB_VERSION_7_4 } from '../../../keyspace/rdb/rdb-type.ts';
+import { RDB_VERSION_7_4, RDB_VERSION_8_8 } from '../../../keyspace/rdb/rdb-type.ts';
 import { versionFor } from '../../../redis-files/rdb-writer.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Translating } from '../../../replica/snapshot/store/snapshot-records.ts';
@@ -30,7 +31,7 @@ const NO_MEMORY = new ErrorReply(
 );
 const TOO_EAGER = new ErrorReply('ERR the export has not begun, or a request is pending');
 
-/** `whole`: for another balsa, which loses nothing. */
+/** `whole`: for another balsa or Redis 8.8, which lose nothing. */
 export type ExportForm = FieldDeadlineForm | 'whole';
 
 export interface ExportFacts {
@@ -141,7 +142,9 @@ export class ExportRun {
     const { replica, form, log, begun } = this.#setup;
     this.#open = { source, view: source.store.view() };
     const hasFieldDeadlines = this.#hasFieldDeadlines || this.#seesFieldDeadlines();
-    const version = form === 'whole' ? RDB_VERSION_7_4 : versionFor(form, hasFieldDeadlines);
+    const { level = FIRST_LEVEL } = source.stored.meta.keyspace;
+    const newest = level < FIFTH_LEVEL ? RDB_VERSION_7_4 : RDB_VERSION_8_8;
+    const version = form === 'whole' ? newest : versionFor(form, hasFieldDeadlines);
     const translation = new Translation(source.stored, replica.keyspace.hash);
     this.#translation = translation;
     const { index, keyspace } = source.stored.meta;
@@ -152,7 +155,7 @@ export class ExportRun {
       (problem) => isError(problem) && begun(problem),
       (libraries) => {
         log(`started at entry ${index}, RDB version ${version}`);
-        this.#startKeys = () => translation.keys(version, form === 'drop');
+        this.#startKeys = () => translation.keys(version, form === 'drop', log);
         const slots = translation.slots === null ? ALL_SLOTS : served(translation.slots.state);
         const indexes = translation.beside.notes;
         const leftOut = translation.beside.leftOut(translation.slots);

@@ -4,7 +4,7 @@ import { PAGE_BITS, PAGE_KEYS, readDeadline } from '../../../keyspace/key-pages.
 import { LOAD_STATE_KEY, SLOTS_KEY } from '../../../keyspace/keyspace.ts';
 import { SLICE_BYTES } from '../../../keyspace/rdb/codec.ts';
 import { encodeRecord, type KeyRecord } from '../../../keyspace/rdb/encode-record.ts';
-import { RDB_DATABASE, RDB_VERSION_7_0 } from '../../../keyspace/rdb/rdb-type.ts';
+import { RDB_DATABASE, RDB_VERSION_7_0, RDB_VERSION_8_8 } from '../../../keyspace/rdb/rdb-type.ts';
 import { Writer } from '../../../keyspace/rdb/writer.ts';
 import type { SavedDatabase } from '../../../keyspace/saved.ts';
 import { ByteReader, Malformed } from '../../../keyspace/snapshot/byte-reader.ts';
@@ -13,6 +13,7 @@ import { TextReference } from '../../../keyspace/snapshot/text-reference.ts';
 import type { LoadContext } from '../../../keyspace/snapshot/value-form.ts';
 import { withoutSorting } from '../../../keyspace/sorted-set/snapshot-form.ts';
 import { UnsortedSet } from '../../../keyspace/sorted-set/unsorted-set.ts';
+import { Stream } from '../../../keyspace/stream/stream.ts';
 import { textOf } from '../../../keyspace/string/value.ts';
 import type { KeyHash } from '../../../keyspace/tables/key-hash.ts';
 import { isString, type Value } from '../../../keyspace/value.ts';
@@ -92,10 +93,11 @@ export class Translation {
    * Yields the keys as a file of this version has them. `drops`: it may lose field deadlines.
    * Returns their number.
    */
-  *keys(version: number, drops: boolean): Translating<number> {
+  *keys(version: number, drops: boolean, log?: (text: string) => void): Translating<number> {
     const writer = new Writer(2 * MAX_HELD_BYTES);
     let selected = -1;
     let count = 0;
+    let forgetful = 0;
     function* rest(slices: Iterable<void>): Translating<void> {
       for (const _ of slices) yield writer.take();
       if (writer.size >= SLICE_BYTES) yield writer.take();
@@ -110,6 +112,7 @@ export class Translation {
         selected = saved.db;
       }
       count++;
+      if (saved.value instanceof Stream && saved.value.producers !== undefined) forgetful++;
       const slices = encodeRecord(saved, version, writer);
       return slices === null && writer.size < SLICE_BYTES ? null : rest(slices ?? []);
     };
@@ -117,6 +120,8 @@ export class Translation {
       this.slots?.serves(this.slots.slotOf(db, key)) ?? true;
     yield* this.#walk(this.#stored.meta.keyspace.databases, isServed, visit);
     if (writer.size > 0) yield writer.take();
+    if (forgetful > 0 && version !== RDB_VERSION_8_8)
+      log?.(`RDB version ${version} lacks what ${forgetful} of the streams remember for XADD IDMP`);
     return count;
   }
 
