@@ -1,7 +1,9 @@
 /** Writes Lua's patched binary and start images to dist/lua. No node should spend that half second. */
+
 import { createHash } from 'node:crypto';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { FIFTH_LEVEL, redisVersionAt } from '../src/base/feature-level.ts';
 import { sha1 } from '../src/base/sha1.ts';
 import { FILE_SHA256, type LuaFile } from '../src/lua/binary/layout.ts';
 import { patchedProgram } from '../src/lua/binary/patches.ts';
@@ -30,4 +32,6 @@ export function writeLuaFiles(): void {
   const metered = patchedProgram(stock);
   write('metered.wasm', metered);
   write('metered.image', new MeteredMachine(metered, sha1).image());
+  const version = redisVersionAt(FIFTH_LEVEL);
+  write('metered-5.image', new MeteredMachine(metered, sha1, undefined, version).image());
 }

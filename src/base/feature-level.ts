@@ -1,4 +1,4 @@
-import { VERSION } from './version.ts';
+import { EARLIER_REDIS_VERSION, REDIS_VERSION, VERSION } from './version.ts';
 
 /**
  * A feature level fixes what log entries do, what they are charged, and which entries, records and
@@ -23,6 +23,11 @@ export const FIFTH_LEVEL: FeatureLevel = 5;
 
 /** The highest level that this build supports. It supports all lower ones too. */
 export const NEWEST_LEVEL: FeatureLevel = 5;
+
+/** The newest Redis of which a level has all commands and options, for the types that balsa has. */
+export function redisVersionAt(level: FeatureLevel): string {
+  return level < FIFTH_LEVEL ? EARLIER_REDIS_VERSION : REDIS_VERSION;
+}
 
 export class UnsupportedLevel extends Error {
   override readonly name = 'UnsupportedLevel';

@@ -8,10 +8,8 @@ const library: Pick<typeof HashWasm, 'createXXHash3'> = createRequire(import.met
 const wideLibrary: Pick<typeof HashWasm, 'createXXHash128'> = createRequire(import.meta.url)(
   'hash-wasm/dist/xxhash128.umd.min.js',
 );
-const [hasher, wideHasher] = await Promise.all([
-  library.createXXHash3(),
-  wideLibrary.createXXHash128(),
-]);
+const hasher: HashWasm.IHasher = await library.createXXHash3();
+const wideHasher: HashWasm.IHasher = await wideLibrary.createXXHash128();
 
 /** XXH3 with 64 bits, seed 0 and the default secret. */
 export function xxh3(bytes: Uint8Array): bigint {

@@ -31,14 +31,14 @@ const INTRODUCTION = `# Commands
 
 <!-- Generated from the table of commands in src/commands. To change it, edit that and run \\\`make docs\\\`. -->
 
-Commands, replies and errors are those of Redis 7.4, with some newer commands and [a few differences](compatibility.md).
+Commands, replies and errors are those of Redis 8.8, with some of Valkey's and [a few differences](compatibility.md).
 "Since" is the version of Redis or Valkey that introduced the command, of its module for JSON, search and Bloom filters, or of balsa for its own commands.
 \\\`COMMAND DOCS\\\` returns the same information to programs.
 `.replaceAll('\\`', '`');
 
 const NOT_HERE = `## Missing commands
 
-balsa rejects these commands of Redis 7.4 as unknown.
+balsa rejects these commands of Redis 8.8 as unknown.
 
 | Commands | Why |
 |---|---|

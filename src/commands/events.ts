@@ -6,6 +6,7 @@ import type {
   ObservedCommand,
 } from '../keyspace/observer.ts';
 import type { Outbox } from '../keyspace/outbox.ts';
+import { publishSubkeys, SUBKEY_CHANNELS } from './pubsub/subkey-events.ts';
 
 /** What `A` in `notify-keyspace-events` stands for. */
 export const ALL_EVENTS = 'g$lshzxetd';
@@ -34,12 +35,17 @@ const OTHER_CLASSES: ReadonlyMap<string, string> = new Map([
   ['persist', 'g'],
   ['sortstore', 'l'],
   ['new', 'n'],
+  ['overwritten', 'o'],
+  ['type_changed', 'c'],
   ['keymiss', 'm'],
   ['expired', 'x'],
   ['evicted', 'e'],
   ['hexpired', 'h'],
   ['hdel', 'h'],
 ]);
+
+/** An overwrite by the commands with these events is told after them, and any other before its event. */
+const BEFORE_OVERWRITES: ReadonlySet<string> = new Set(['rename_to', 'copy_to', 'restore']);
 
 /** Groups whose commands take elements away, and delete the key with the last one. */
 const COLLECTIONS: readonly string[] = ['list', 'set', 'hash', 'sorted-set'];
@@ -77,7 +83,13 @@ export class KeyEvents implements KeyObserver, CommandObserver {
   readonly #isForeign: (db: number, key: string) => boolean;
   readonly #isReplica: () => boolean;
   readonly #rules: Map<string, Rule> = new Map();
+  readonly #hasSubkeys: boolean;
   #rule: Rule = ruleOf({ name: '', group: '' });
+  /** The events of an overwrite that is not told yet. */
+  #overwrite: readonly string[] = [];
+  /** Those of a hash that the command has changed, and those that are expiring. */
+  #fields: string[] = [];
+  #expiredFields: readonly string[] = [];
 
   /**
    * `classes`: as `notify-keyspace-events` has them. Keys of other groups' slots cause no events.
@@ -93,6 +105,7 @@ export class KeyEvents implements KeyObserver, CommandObserver {
     this.#isForeign = isForeign;
     this.#outbox = outbox;
     this.#classes = classes.replace('A', ALL_EVENTS);
+    this.#hasSubkeys = [...SUBKEY_CHANNELS].some((channel) => classes.includes(channel));
   }
 
   begins(command: ObservedCommand): void {
@@ -103,6 +116,21 @@ export class KeyEvents implements KeyObserver, CommandObserver {
       this.#rules.set(name, rule);
     }
     this.#rule = rule;
+    if (this.#overwrite.length > 0) this.#overwrite = [];
+    if (this.#fields.length > 0) this.#fields = [];
+  }
+
+  overwrites(db: number, key: string, changesType: boolean): void {
+    this.#overwrite = changesType ? ['overwritten', 'type_changed'] : ['overwritten'];
+    if (this.#rule.deletion !== 'none') this.#tellOverwrite(db, key);
+  }
+
+  changesField(field: string): void {
+    if (this.#hasSubkeys) this.#fields.push(field);
+  }
+
+  expiresFields(fields: readonly string[]): void {
+    if (this.#hasSubkeys) this.#expiredFields = fields;
   }
 
   changed(db: number, key: string, how: KeyChange): void {
@@ -131,7 +159,8 @@ export class KeyEvents implements KeyObserver, CommandObserver {
         this.told(db, key, this.#isReplica() ? 'del' : how);
         return;
       default:
-        this.told(db, key, this.#isReplica() ? 'hdel' : 'hexpired');
+        this.#publish(db, key, this.#isReplica() ? 'hdel' : 'hexpired', this.#expiredFields);
+        this.#expiredFields = [];
         if (how === 'fields-gone') this.told(db, key, 'del');
     }
   }
@@ -140,9 +169,20 @@ export class KeyEvents implements KeyObserver, CommandObserver {
   replaced(): void {}
 
   told(db: number, key: string, event: string): void {
+    this.#publish(db, key, event, this.#fields);
+    if (this.#overwrite.length > 0 && BEFORE_OVERWRITES.has(event)) this.#tellOverwrite(db, key);
+  }
+
+  #tellOverwrite(db: number, key: string): void {
+    for (const event of this.#overwrite) this.#publish(db, key, event, []);
+    this.#overwrite = [];
+  }
+
+  #publish(db: number, key: string, event: string, fields: readonly string[]): void {
     const classes = this.#classes;
     if (db === PROGRAMS_INDEX || this.#isForeign(db, key)) return;
-    if (!classes.includes(OTHER_CLASSES.get(event) ?? this.#rule.kind)) return;
+    const kind = OTHER_CLASSES.get(event) ?? this.#rule.kind;
+    if (!classes.includes(kind)) return;
     if (classes.includes('K')) {
       this.#outbox.add({
         kind: 'channel',
@@ -159,5 +199,7 @@ export class KeyEvents implements KeyObserver, CommandObserver {
         isNotification: true,
       });
     }
+    if (kind === 'h' && fields.length > 0)
+      publishSubkeys(this.#outbox, classes, { db, key, event, fields });
   }
 }

@@ -1,7 +1,7 @@
 import type { CommandGroup } from './command.ts';
 import { missingTypeReason } from './missing-types.ts';
 
-/** Commands of Redis 7.0 that are missing here, for a common reason. */
+/** Commands of Redis 8.8 that are missing here, for a common reason. */
 export interface Missing {
   readonly group: CommandGroup;
   /** Sub-commands are written `client|pause`; a missing container is listed with all of its own. */
@@ -10,7 +10,7 @@ export interface Missing {
   readonly reason: string;
 }
 
-/** The commands of Redis 7.0 that get an error here, and why. */
+/** The commands of Redis 8.8 that get an error here, and why. `missing-types.ts` has the others. */
 export const MISSING: readonly Missing[] = [
   {
     group: 'server',
@@ -27,6 +27,24 @@ export const MISSING: readonly Missing[] = [
     names: ['cluster|count-failure-reports'],
     reason:
       'Not applicable: the nodes of a group agree by Raft, without epochs and failure reports.',
+  },
+  {
+    group: 'cluster',
+    names: ['cluster|migration', 'cluster|syncslots', 'trimslots'],
+    reason:
+      'Not applicable: groups move slots through their logs, and drop the moved keys themselves. See `CLUSTER MIGRATESLOTS`.',
+  },
+  {
+    group: 'cluster',
+    names: ['cluster|slot-stats'],
+    reason:
+      'Not yet: balsa keeps no statistics by slot. `CLUSTER COUNTKEYSINSLOT` counts the keys.',
+  },
+  {
+    group: 'server',
+    names: ['hotkeys', ...['get', 'help', 'reset', 'start', 'stop'].map((one) => `hotkeys|${one}`)],
+    reason:
+      'Not yet: balsa does not sample the load by key. With an LFU `maxmemory-policy`, `OBJECT FREQ` shows how often a key is used.',
   },
 ];
 

@@ -1,5 +1,6 @@
 import { isUnspecified, MAX_HOST_BYTES, parseAddress } from '../base/address.ts';
 import { ALL_EVENTS } from '../commands/events.ts';
+import { SUBKEY_CHANNELS } from '../commands/pubsub/subkey-events.ts';
 import { SLOTS } from '../slots/key-slot.ts';
 import type { SlotRange } from '../slots/ranges.ts';
 import type { StringFormat } from './parameter.ts';
@@ -10,8 +11,8 @@ export interface HostPort {
 }
 
 /** Hash slots `first` to `last`, both included. */
-/** In the order in which CONFIG GET shows them. */
-const EVENT_CLASSES = `${ALL_EVENTS}nKEm`;
+/** In the order in which CONFIG GET shows them. `a` is that of arrays, so it has no events here. */
+const EVENT_CLASSES = `${ALL_EVENTS}anocKEm${SUBKEY_CHANNELS}`;
 const MAX_PEERS = 64;
 /** A name or an IPv4 address, or an IPv6 address with an optional zone. */
 const HOST = /^([\w.-]+|[\da-f]*:[\da-f]*:[\da-f:.]*(%[\w.-]+)?)$/i;
@@ -58,7 +59,7 @@ export function parseEventClasses(text: string): string | null {
   const given = text.replaceAll('A', ALL_EVENTS);
   if ([...given].some((one) => !EVENT_CLASSES.includes(one))) return null;
   const classes = [...EVENT_CLASSES].filter((one) => given.includes(one)).join('');
-  return classes.replace(ALL_EVENTS, 'A');
+  return classes.replace(`${ALL_EVENTS}a`, 'A').replace(ALL_EVENTS, 'A');
 }
 
 /** A group of the directory, and the role that its members get. */

@@ -499,6 +499,6 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     default: '',
     format: 'event-classes',
     change: 'any-time',
-    text: "Keyspace notifications for this node's subscribers: `K` and `E` choose the channels, `A` or other letters the events; empty disables them. Set it on all nodes, or on the standalone port.",
+    text: "Keyspace notifications for this node's subscribers: `K`, `E`, `S`, `T`, `I` and `V` choose the channels, `A` or other letters the events; empty disables them. Set it on all nodes, or on the standalone port.",
   },
 };

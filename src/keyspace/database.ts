@@ -87,6 +87,7 @@ export class Database extends ReadableDatabase {
     if (id === -1) {
       this.#add(key, value, changes);
     } else {
+      this.tellOverwrite(key, value);
       this.#put(id, key, value, changes);
       if (this.entries.word(id, DEADLINE) !== 0) this.expiry.clear(id);
     }

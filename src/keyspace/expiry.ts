@@ -152,7 +152,10 @@ export class Expiry {
     const hash = this.value(id);
     assert(hash instanceof HashValue, 'only hashes have fields that expire');
     if (hash.fields === 0) return { gone: 1, isEmpty: true };
-    const gone = hash.expire(this.#state.clock, limit, this.#state.expiredNames);
+    const { clock, expiredNames, narrator } = this.#state;
+    const names = expiredNames ?? (narrator === null ? null : []);
+    const gone = hash.expire(clock, limit, names);
+    narrator?.expiresFields(names?.slice(-gone) ?? []);
     assert(gone > 0, 'a deadline of a hash is that of a field');
     this.#state.expiredFields += gone;
     return { gone, isEmpty: hash.fields === 0 };

@@ -29,6 +29,12 @@ export interface CommandObserver {
   begins(command: ObservedCommand): void;
   /** `event`: Redis's name for what has happened to the key. */
   told(db: number, key: string, event: string): void;
+  /** The key is about to get another value, whatever it had. */
+  overwrites(db: number, key: string, changesType: boolean): void;
+  /** The command's events on a hash are about this field too. */
+  changesField(field: string): void;
+  /** The next change is the expiry of these fields. */
+  expiresFields(fields: readonly string[]): void;
 }
 
 /** The fields of a command that name its notifications. */

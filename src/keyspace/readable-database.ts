@@ -328,6 +328,19 @@ export abstract class ReadableDatabase {
     this.state.narrator?.told(this.index, key, event);
   }
 
+  /** Tells subscribers that the key, if it exists, is about to get this value in place of its own. */
+  tellOverwrite(key: string, value: Value): void {
+    const { narrator } = this.state;
+    const id = narrator === null ? -1 : this.#live(key);
+    if (id === -1) return;
+    narrator?.overwrites(this.index, key, typeName(this.entries.outline(id)) !== typeName(value));
+  }
+
+  /** Names a field that the command's events are about, before it changes the key. */
+  tellField(field: string): void {
+    this.state.narrator?.changesField(field);
+  }
+
   protected used(id: number, now: UnixMs): void {
     const word = this.entries.word(id, ACCESSED);
     this.entries.setWord(id, ACCESSED, this.state.accesses.next(word, now));

@@ -42,18 +42,20 @@ const MAX_REPLY_BYTES: number = 256 * 1024 * 1024;
 
 /** Lua from feature level 2 on: a patched binary that counts its own instructions. */
 export class MeteredMachine extends LuaMachine<MeteredLua> {
-  readonly #memory: MarkedMemory<Functions | null>;
+  #memory: MarkedMemory<Functions | null>;
+  #image: Uint8Array | undefined;
   readonly #seenOnce: Set<string> = new Set();
   readonly #charge = (steps: number): void => {
     this.#hastenCollection();
     this.running.host.work(steps);
   };
 
-  constructor(program: Uint8Array, sha1: Sha1, image?: Uint8Array) {
+  /** Without an image it sets the sandbox up itself, in which scripts see `redisVersion`. */
+  constructor(program: Uint8Array, sha1: Sha1, image?: Uint8Array, redisVersion?: string) {
     const lua = new MeteredLua(program);
     super(lua.exports, lua);
     const libraries: LuaLibrary[] = [
-      redisLibrary(this.running, sha1),
+      redisLibrary(this.running, sha1, undefined, redisVersion),
       registrationLibrary(this.registration, 'redis'),
       registrationLibrary(this.registration, 'server'),
       bitLibrary,
@@ -75,7 +77,17 @@ export class MeteredMachine extends LuaMachine<MeteredLua> {
         for (const [name, run] of Object.entries(functions)) this.functionIndex(run, name);
       loadImage(lua.exports, image);
     }
+    this.#image = image;
     this.#memory = new MarkedMemory(lua);
+  }
+
+  /** Programs start from this image from now on. Another one than before empties the cache. */
+  useImage(image: Uint8Array): void {
+    if (image === this.#image) return;
+    this.#memory.reset();
+    loadImage(this.lua.exports, image);
+    this.#image = image;
+    this.#memory = new MarkedMemory(this.lua);
   }
 
   /** The clock shows the work that the script has done, so it is the same on every node. */

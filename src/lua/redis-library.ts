@@ -1,4 +1,4 @@
-import { REDIS_VERSION } from '../base/version.ts';
+import { EARLIER_REDIS_VERSION } from '../base/version.ts';
 import { Args } from '../resp/args.ts';
 import { formatDouble } from '../resp/numbers.ts';
 import { ErrorReply, type Reply } from '../resp/reply.ts';
@@ -145,6 +145,7 @@ export function redisLibrary(
   running: RunningScript,
   sha1: Sha1,
   rules: RedisRules = RULES,
+  redisVersion: string = EARLIER_REDIS_VERSION,
 ): LuaLibrary {
   const args = new Args();
   const call = (lua: Lua, protects: boolean): number => {
@@ -189,8 +190,11 @@ export function redisLibrary(
     },
     ...withoutEffect(rules),
   };
-  const [major = 0, minor = 0, patch = 0] = REDIS_VERSION.split('.').map(Number);
-  const version = { REDIS_VERSION, REDIS_VERSION_NUM: (major << 16) | (minor << 8) | patch };
+  const [major = 0, minor = 0, patch = 0] = redisVersion.split('.').map(Number);
+  const version = {
+    REDIS_VERSION: redisVersion,
+    REDIS_VERSION_NUM: (major << 16) | (minor << 8) | patch,
+  };
   return { name: 'redis', functions, constants: { ...LEVELS, ...REPLICATION, ...version } };
 }
 

@@ -42,9 +42,12 @@ class LoadingTimeout extends Error {
  */
 export class Scripts {
   readonly #machine: LuaMachine;
+  readonly #prepare: () => void;
 
-  constructor(machine: LuaMachine) {
+  /** `prepare` readies a machine that is shared with others. It is called around each use. */
+  constructor(machine: LuaMachine, prepare: () => void = () => {}) {
     this.#machine = machine;
+    this.#prepare = prepare;
   }
 
   /** Bytes of Lua's heap after the last script. */
@@ -140,6 +143,7 @@ export class Scripts {
   }
 
   #begin(host: ScriptHost): void {
+    this.#prepare();
     const { running } = this.#machine;
     running.host = host;
     running.protocol = 2;

@@ -1,7 +1,12 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { type FeatureLevel, FIRST_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
+import {
+  type FeatureLevel,
+  FIFTH_LEVEL,
+  FIRST_LEVEL,
+  NEWEST_LEVEL,
+} from '../base/feature-level.ts';
 import { messageOf } from '../base/message-of.ts';
 import { sha1 } from '../base/sha1.ts';
 import { FILE_SHA256, type LuaFile } from '../lua/binary/layout.ts';
@@ -16,21 +21,26 @@ const REMEDY = 'Reinstall balsa, or in a clone run `make clean programs`';
 
 const files: Map<LuaFile, Uint8Array> = new Map();
 const byLevel: Map<FeatureLevel, Scripts> = new Map();
+let meteredMachine: MeteredMachine | undefined;
 
 /** This process's Lua for a level, started when it is first needed. Simulated nodes share it. */
 export function sharedScripts(level: FeatureLevel = NEWEST_LEVEL): Scripts {
-  // All later levels have the same Lua.
-  const key = level === FIRST_LEVEL ? level : NEWEST_LEVEL;
-  let scripts = byLevel.get(key);
+  let scripts = byLevel.get(level);
   if (scripts === undefined) {
-    scripts = new Scripts(
+    scripts =
       level === FIRST_LEVEL
-        ? new Level1Machine(program('stock.wasm'), luaFile('stock.image'))
-        : new MeteredMachine(program('metered.wasm'), sha1, luaFile('metered.image')),
-    );
-    byLevel.set(key, scripts);
+        ? new Scripts(new Level1Machine(program('stock.wasm'), luaFile('stock.image')))
+        : meteredScripts(luaFile(level < FIFTH_LEVEL ? 'metered.image' : 'metered-5.image'));
+    byLevel.set(level, scripts);
   }
   return scripts;
+}
+
+/** The later levels share a machine. Their images differ only in the version of Redis that they name. */
+function meteredScripts(image: Uint8Array): Scripts {
+  meteredMachine ??= new MeteredMachine(program('metered.wasm'), sha1, image);
+  const machine = meteredMachine;
+  return new Scripts(machine, () => machine.useImage(image));
 }
 
 /** Reads and checks what the build has written, and keeps it: an upgrade may replace the files. */

@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { asLogIndex, asUnixMs } from '../../src/base/ids.ts';
 import { Prng } from '../../src/base/prng.ts';
 import { dataCommands } from '../../src/commands/data-commands.ts';
@@ -9,6 +9,7 @@ import { BalsaSide, isHere } from '../conformance/balsa-side.ts';
 import type { Words } from '../conformance/generator.ts';
 import { randomSequence } from '../conformance/sequence.ts';
 import { quoted } from '../conformance/shrink.ts';
+import { redis8, skipWithoutRedis8 } from '../support/redis-8.ts';
 import { SEED } from '../support/seed.ts';
 import { RedisServer, skipWithoutRedis } from './redis-server.ts';
 
@@ -21,7 +22,9 @@ const CLASSES = process.env['CLASSES'] ?? 'AKEmn';
  * BITFIELD extends a string even if all its operations fail, of which Redis tells nobody. The others
  * look for their key before they find an argument wrong.
  */
-const OTHERWISE = /^(BITFIELD .*FAIL|BITCOUNT|BITPOS)/i;
+const OTHERWISE = /(^| )(BITFIELD .*FAIL|BITCOUNT|BITPOS)/i;
+/** SET with a deadline that has passed only deletes the key. */
+const CHANGED_IN_8 = /(^|\s)SET .*[EP]XAT/is;
 /** Published behind each command, to tell whose events came before. */
 const MARK = 'mark';
 
@@ -38,7 +41,7 @@ class Subscriber {
       this.#received += chunk;
       this.#told?.();
     });
-    for (const pattern of ['__key*__:*', MARK]) {
+    for (const pattern of ['__*__:*', MARK]) {
       socket.write(`*2\r\n$10\r\nPSUBSCRIBE\r\n$${pattern.length}\r\n${pattern}\r\n`);
     }
   }
@@ -102,8 +105,8 @@ function messagesOf({ keyspace }: BalsaSide): string[] {
 }
 
 /** Balsa's messages for the same commands. */
-function ofBalsa(commands: readonly Words[]): string[] {
-  const balsa = listening(CLASSES);
+function ofBalsa(commands: readonly Words[], classes = CLASSES): string[] {
+  const balsa = listening(classes);
   for (const words of commands) balsa.call(words);
   return messagesOf(balsa);
 }
@@ -138,42 +141,62 @@ function comparable([name = '']: Words, events: readonly string[] = []): readonl
   return events.filter((event) => !/expired|keymiss/.test(event));
 }
 
-t.test(
-  'the events of random commands are those of Redis',
-  { skip: skipWithoutRedis() },
-  async (t) => {
-    t.setTimeout(300_000);
-    t.comment(`SEED=${SEED}`);
-    const redis = await RedisServer.start();
-    t.teardown(() => redis.stop());
-    await redis.call('CONFIG', 'SET', 'notify-keyspace-events', CLASSES);
-    const subscriber = await Subscriber.to(redis.port);
-    t.teardown(() => subscriber.close());
-    let wrong = 0;
-    let count = 0;
-    for (let number = 0; number < SEQUENCES && wrong < SHOWN; number++) {
-      const commands = randomSequence(new Prng(SEED, number), {
-        comparable: true,
-        has: isHere,
-        ...(FAMILIES === undefined ? {} : { families: FAMILIES }),
-      });
-      const marked = commands.flatMap((words, i) => [words, ['PUBLISH', MARK, String(i)]]);
-      const last = ['PUBLISH', MARK, 'end'];
-      await redis.batch([['FLUSHALL'], ...marked, ['RESET'], last]);
-      const theirs = byCommand(await subscriber.upTo('end'));
-      const ours = byCommand(ofBalsa(marked));
-      for (const [i, words] of commands.entries()) {
-        const found = comparable(words, ours.get(i));
-        const expected = comparable(words, theirs.get(i));
-        count += expected.length;
-        if (JSON.stringify(found) === JSON.stringify(expected)) continue;
-        if (OTHERWISE.test(words.join(' ')) || ++wrong > SHOWN) continue;
-        t.same(found, expected, quoted(words).slice(0, 300));
-      }
+async function compareWith(t: Test, redis: RedisServer, newer: boolean): Promise<void> {
+  const classes = newer ? `${CLASSES}ocSTIV` : CLASSES;
+  t.setTimeout(300_000);
+  t.comment(`SEED=${SEED}`);
+  t.teardown(() => redis.stop());
+  await redis.call('CONFIG', 'SET', 'notify-keyspace-events', classes);
+  const subscriber = await Subscriber.to(redis.port);
+  t.teardown(() => subscriber.close());
+  let wrong = 0;
+  let count = 0;
+  for (let number = 0; number < SEQUENCES && wrong < SHOWN; number++) {
+    const commands = randomSequence(new Prng(SEED, number), {
+      comparable: true,
+      newer,
+      has: isHere,
+      ...(FAMILIES === undefined ? {} : { families: FAMILIES }),
+    });
+    const marked = commands.flatMap((words, i) => [words, ['PUBLISH', MARK, String(i)]]);
+    const last = ['PUBLISH', MARK, 'end'];
+    await redis.batch([['FLUSHALL'], ...marked, ['RESET'], last]);
+    const theirs = byCommand(await subscriber.upTo('end'));
+    const ours = byCommand(ofBalsa(marked, classes));
+    for (const [i, words] of commands.entries()) {
+      const found = comparable(words, ours.get(i));
+      const expected = comparable(words, theirs.get(i));
+      count += expected.length;
+      if (JSON.stringify(found) === JSON.stringify(expected)) continue;
+      const line = words.join(' ');
+      if (OTHERWISE.test(line) || (!newer && CHANGED_IN_8.test(line)) || ++wrong > SHOWN) continue;
+      t.same(found, expected, quoted(words).slice(0, 300));
     }
-    t.equal(wrong, 0, `${count} events`);
-  },
+  }
+  t.equal(wrong, 0, `${count} events`);
+}
+
+t.test(
+  'the events of random commands are those of Redis 7',
+  { skip: skipWithoutRedis() },
+  async (t) => compareWith(t, await RedisServer.start(), false),
 );
+
+t.test(
+  'those of Redis 8 too, with overwrites and fields',
+  { skip: skipWithoutRedis8() },
+  async (t) => compareWith(t, await RedisServer.start(redis8()), true),
+);
+
+t.test('fields that expire are named', async (t) => {
+  const balsa = listening('Sh');
+  balsa.call('HSET h a 1 bb 2 c 3'.split(' '));
+  balsa.call('HPEXPIRE h 50 FIELDS 2 a bb'.split(' '));
+  messagesOf(balsa);
+  const { keyspace } = balsa;
+  keyspace.advance(asUnixMs(keyspace.clock + 50), asLogIndex(keyspace.index + 1));
+  t.same(messagesOf(balsa), ['__subkeyspace@0__:h hexpired|1:a,2:bb']);
+});
 
 t.test('commands that are newer than Redis 7.0 have events as well', (t) => {
   const balsa = listening('EA');

@@ -410,7 +410,7 @@ t.test('a fatal error never shows a password', (t) => {
 
 t.test('--version and -v tell the version', (t) => {
   for (const word of ['--version', '-v']) {
-    const text = 'balsa-server v=0.4.0 redis=7.4.2';
+    const text = 'balsa-server v=0.4.0 redis=8.8.0';
     t.same(launch([word], reader({})), { kind: 'version', text });
   }
   t.end();

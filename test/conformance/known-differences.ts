@@ -71,7 +71,23 @@ function isNewer(item: Decoded | undefined): boolean {
   return /^(active-time|inactive|nacked-count|(idmp|pids|iids)-[a-z]+)$/.test(item?.text ?? '');
 }
 
+/** The reply with every decimal fraction written with 17 digits. */
+function shortened(reply: Decoded): Decoded {
+  const { type, text = '', items } = reply;
+  if (items !== undefined) return { type, items: items.map(shortened) };
+  return /^-?\d+\.\d{5,}(e-\d+)?$/.test(text) ? { type, text: Number(text).toFixed(17) } : reply;
+}
+
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
+  {
+    reason: 'Redis 8 prints coordinates with the fewest digits that read back as the same.',
+    explains: (words, ours, theirs) =>
+      /^GEO/i.test(words[0] ?? '') && sameReply(words, shortened(ours), shortened(theirs)),
+    example: [
+      ['GEOADD', 'g', '125.75151', '69.7182754', 'm'],
+      ['GEOPOS', 'g', 'm'],
+    ],
+  },
   {
     reason: 'As in Valkey, BITCOUNT takes a start without an end.',
     inRedis8: true,

@@ -2,16 +2,25 @@ import { sameReply } from './comparison.ts';
 import type { Decoded } from './decode.ts';
 import { isCall, isError, KNOWN_DIFFERENCES, type KnownDifference } from './known-differences.ts';
 
-/** The reply with every decimal fraction written with 17 digits. */
-function shortened(reply: Decoded): Decoded {
-  const { type, text = '', items } = reply;
-  if (items !== undefined) return { type, items: items.map(shortened) };
-  return /^-?\d+\.\d{5,}$/.test(text) ? { type, text: Number(text).toFixed(17) } : reply;
+const UNUSED_PRODUCERS =
+  'idmp-duration 100 idmp-maxsize 100 pids-tracked 0 iids-tracked 0 iids-added 0 iids-duplicates 0';
+
+/** XINFO's reply without the fields about features that the stream does not use. */
+function withoutUnusedFields(reply: Decoded): Decoded {
+  const { type, items } = reply;
+  if (items === undefined) return reply;
+  const texts = items.map(({ text }) => text);
+  const isUnused = texts.join(' ').includes(`${UNUSED_PRODUCERS} `);
+  const isLeftOut = (i: number): boolean =>
+    (isUnused && /^(idmp|pids|iids)-/.test(texts[i] ?? '')) ||
+    (texts[i] === 'nacked-count' && texts[i + 1] === '0');
+  const kept = items.filter((_, i) => !isLeftOut(i) && !isLeftOut(i - 1));
+  return { type, items: kept.map(withoutUnusedFields) };
 }
 
 const WITH_FIELDS = /^H(P?EXPIRE(AT|TIME)?|P?TTL|PERSIST|GETEX|SETEX|GETDEL)$/i;
 
-/** Intended differences from Redis 8.8. Where 7.4 and 8 differ, balsa follows 7.4. */
+/** Intended differences from Redis 8.8. */
 export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
   ...KNOWN_DIFFERENCES.filter(({ inRedis8 }) => inRedis8 === true),
   {
@@ -54,12 +63,14 @@ export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
     example: [['XREADGROUP', 'GROUP', 'g', 'c', 'CLAIM', 'x', 'STREAMS', 'x', '>']],
   },
   {
-    reason: 'Redis 8 prints coordinates with the fewest digits that read back as the same.',
+    reason: 'XINFO STREAM FULL has the fields of Redis 8 only if they are used.',
     explains: (words, ours, theirs) =>
-      /^GEO/i.test(words[0] ?? '') && sameReply(words, shortened(ours), shortened(theirs)),
+      isCall(words, 'XINFO', 'STREAM') &&
+      words.length > 3 &&
+      sameReply(words, withoutUnusedFields(ours), withoutUnusedFields(theirs)),
     example: [
-      ['GEOADD', 'g', '125.75151', '69.7182754', 'm'],
-      ['GEOPOS', 'g', 'm'],
+      ['XADD', 'x', '1-1', 'a', 'b'],
+      ['XINFO', 'STREAM', 'x', 'FULL'],
     ],
   },
   {

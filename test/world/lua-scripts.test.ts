@@ -35,7 +35,23 @@ t.test(
     for (const [i, machine] of machines.entries()) {
       const expected = run(new Scripts(machine), CALL_ALL);
       t.match(expected, [/^table: .*da39a3ee/]);
+      run(sharedScripts(5), CALL_ALL);
       t.strictSame(run(sharedScripts(i + 1), CALL_ALL), expected);
+    }
+  },
+);
+
+t.test(
+  "scripts and libraries see their level's version of Redis, also from the cache",
+  async (t) => {
+    const library = `local loaded = redis.REDIS_VERSION
+    redis.register_function('f', function() return loaded .. ' ' .. server.REDIS_VERSION_NUM end)`;
+    const call = { source: library, name: 'f', keys: [], args: [], isFunction: true };
+    const script = { source: 'return redis.REDIS_VERSION', name: 's', keys: [], args: [] };
+    for (const level of [5, 5, 5, 4, 4, 4, 5, 2]) {
+      const [text, number] = level < 5 ? ['7.4.2', 0x070402] : ['8.8.0', 0x080800];
+      t.equal(String(sharedScripts(level).run(call, NO_HOST)), `${text} ${number}`);
+      t.equal(String(sharedScripts(level).run(script, NO_HOST)), text);
     }
   },
 );

@@ -36,6 +36,7 @@ export type SchemaName =
   | 'invalidations'
   | 'relayedCall'
   | 'trackingCounts'
+  | 'producersNote'
   | 'feedScope'
   | 'feedMark'
   | 'feedCursor'

@@ -78,7 +78,7 @@ function listing(clients: readonly ClientFacts[]): Reply {
 }
 
 /**
- * The line of Redis 7.4.
+ * The line of Redis 8.0.
  * Fields without a counterpart here (descriptors, parts of buffers) are kept
  * for programs that expect them, with the number that Redis uses for "none".
  */
@@ -115,6 +115,7 @@ function describe(client: ClientFacts): string {
     ['resp', client.protocol],
     ['lib-name', client.libraryName],
     ['lib-ver', client.libraryVersion],
+    ['io-thread', 0],
   ];
   return fields.map(([name, value]) => `${name}=${value}`).join(' ');
 }

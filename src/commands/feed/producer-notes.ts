@@ -5,6 +5,7 @@
  */
 
 import { FIFTH_LEVEL } from '../../base/feature-level.ts';
+import { Malformed, readPeerJson } from '../../base/peer-json/read.ts';
 import {
   areValidFacts,
   type HeldReceipt,
@@ -33,6 +34,12 @@ interface Note {
   /** These are removed first. `all`: every receipt is. */
   readonly forget: readonly Omit<Receipt, 'id'>[] | 'all';
   readonly remember: readonly Receipt[];
+}
+
+interface WrittenNote {
+  readonly facts: ProducerFacts;
+  readonly forget: readonly (readonly [producer: string, message: string])[] | 'all';
+  readonly remember: readonly (readonly [producer: string, message: string, id: string])[];
 }
 
 function wordsOf(key: string, { facts, forget, remember }: Note): string[] {
@@ -71,7 +78,10 @@ export function allProducers(call: Call): void {
   for (const words of notesOfAll(call.keys[0] as string, producers)) call.send(words);
 }
 
-/** The command changes some receipts. `effect` runs it, sends the rest, and returns whether it has changed anything. */
+/**
+ * The command changes some receipts. `effect` runs it, sends its other changes, and returns whether
+ * there were any.
+ */
 export function changedProducers(
   call: Call,
   effect: (call: Call) => boolean = () => call.run(),
@@ -97,22 +107,10 @@ export function isProducersNote(args: Args): boolean {
   return args.string(2).startsWith(PREFIX);
 }
 
-function areRows(rows: unknown, length: number): rows is [string, string, string][] {
-  const isName = (one: unknown) => typeof one === 'string' && !/[\u0100-\uffff]/.test(one);
-  const isRow = (row: unknown) => Array.isArray(row) && row.length === length && row.every(isName);
-  return Array.isArray(rows) && rows.every(isRow);
-}
-
 function readNote(text: string): Note | ErrorReply {
-  let parsed: { facts?: ProducerFacts; forget?: unknown; remember?: unknown } | null;
-  try {
-    parsed = JSON.parse(text);
-  } catch {
-    return MALFORMED;
-  }
-  const { facts, forget, remember } = parsed ?? {};
-  if (!facts || !areValidFacts(facts) || !areRows(remember, 3)) return MALFORMED;
-  if (forget !== 'all' && !areRows(forget, 2)) return MALFORMED;
+  const note = readPeerJson<WrittenNote>('producersNote', text);
+  if (note instanceof Malformed || !areValidFacts(note.facts)) return MALFORMED;
+  const { facts, forget, remember } = note;
   const receipts: Receipt[] = [];
   for (const [producer, message, entry] of remember) {
     const id = readId(Args.of([entry]), 0);

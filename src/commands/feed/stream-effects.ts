@@ -64,7 +64,10 @@ export function addOrTrim(call: Call): void {
   changedProducers(call, sendEntries);
 }
 
-/** An approximate trim depends on a server's nodes, so it becomes an exact one. Returns whether anything has changed. */
+/**
+ * An approximate trim depends on a server's nodes, so it becomes an exact one. Returns whether anything
+ * has changed.
+ */
 function sendEntries(call: Call): boolean {
   const { key, trim, references } = call.request as Trimming;
   const adds = call.command.name === 'xadd';

@@ -31,7 +31,9 @@ function runGeopos(context: RunContext, { key, members }: MembersRequest): Reply
   if (isError(set)) return set;
   return members.map((member) => {
     const score = set?.score(member);
-    return score === undefined ? NULL_ARRAY : positionReply(positionOf(score));
+    return score === undefined
+      ? NULL_ARRAY
+      : positionReply(positionOf(score), context.keyspace.level);
   });
 }
 

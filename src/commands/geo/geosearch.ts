@@ -53,7 +53,7 @@ function conclude(
     const items: Reply[] = [member];
     if (withDistance) items.push(distanceReply(distance / toMetres));
     if (withHash) items.push(hashReply(score));
-    if (withPosition) items.push(positionReply(position));
+    if (withPosition) items.push(positionReply(position, context.keyspace.level));
     return items;
   });
 }

@@ -1,3 +1,4 @@
+import { type FeatureLevel, FIFTH_LEVEL, NEWEST_LEVEL } from '../../base/feature-level.ts';
 import type { Position } from '../../geo/geohash.ts';
 import { DoubleReply, type Reply } from '../../resp/reply.ts';
 
@@ -7,9 +8,15 @@ const DISTANCE_PLACES = 4;
 /** Only odd multiples of 2^-18 lie halfway between two numbers of 17 places. */
 const HALFWAYS = 2 ** (COORDINATE_PLACES + 1);
 
-export function positionReply({ longitude, latitude }: Position): Reply {
-  return [longitude, latitude].map(
-    (degrees) => new DoubleReply(degrees, formatCoordinate(degrees)),
+/** From level 5 on with the fewest digits that read back as the same, as in Redis 8. */
+export function positionReply(
+  { longitude, latitude }: Position,
+  level: FeatureLevel = NEWEST_LEVEL,
+): Reply {
+  return [longitude, latitude].map((degrees) =>
+    level < FIFTH_LEVEL
+      ? new DoubleReply(degrees, formatCoordinate(degrees))
+      : new DoubleReply(degrees),
   );
 }
 

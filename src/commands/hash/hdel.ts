@@ -20,7 +20,9 @@ function runHdel(context: RunContext, { key, fields }: DeleteRequest): Reply {
   if (hash === undefined) return 0;
   let deleted = 0;
   for (const field of fields) {
-    if (hash.delete(field)) deleted++;
+    if (!hash.delete(field)) continue;
+    db.tellField(field);
+    deleted++;
   }
   if (deleted > 0) noteChange(db, key, hash, deleted);
   return deleted;
@@ -41,7 +43,9 @@ function runHgetdel(context: RunContext, request: FieldsRequest<readonly string[
   let deleted = 0;
   const values = asked.map((field) => {
     const value = hash.get(field);
-    if (hash.delete(field)) deleted++;
+    if (!hash.delete(field)) return null;
+    db.tellField(field);
+    deleted++;
     return value ?? null;
   });
   if (deleted > 0) noteChange(db, key, hash, deleted);

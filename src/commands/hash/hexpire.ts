@@ -67,6 +67,7 @@ function runExpire(context: RunContext, { key, asked }: FieldsRequest<Expiry>): 
     if (!hash.has(field)) return NO_FIELD;
     if (!allows(asked.condition, hash.deadline(field), deadline)) return CONDITION_NOT_MET;
     changed = true;
+    db.tellField(field);
     if (deadline <= now) {
       hash.delete(field);
       return DELETED;

@@ -52,7 +52,9 @@ function runHgetex(context: RunContext, { key, asked }: FieldsRequest<Asked>): R
   let changed = false;
   const values = fields.map((field) => {
     const value = hash.get(field) ?? null;
-    if (value !== null && change(hash, field, { deadline, now })) changed = true;
+    if (value === null || !change(hash, field, { deadline, now })) return value;
+    changed = true;
+    db.tellField(field);
     return value;
   });
   if (changed) {

@@ -98,6 +98,7 @@ function put(context: RunContext, found: HashValue | undefined, assignment: Assi
   const { key, field, value } = assignment;
   const hash = found ?? new HashValue(db.hash);
   hash.update(field, value, limitsOf(context.keyspace));
+  db.tellField(field);
   if (found === undefined) db.set(key, hash);
   else db.touch(key);
 }

@@ -21,6 +21,12 @@ function parseSet(args: Args, name: string): SetRequest | ErrorReply {
   return { key: args.string(1), pairs: readStrings(args, 2) };
 }
 
+/** Names the fields of `pairs` to subscribers. */
+export function tellFields({ keyspace, db }: RunContext, pairs: readonly string[]): void {
+  if (keyspace.narrator === null) return;
+  for (let i = 0; i < pairs.length; i += 2) db.tellField(pairs[i] as string);
+}
+
 function runSet(context: RunContext, { key, pairs }: SetRequest): number | ErrorReply {
   const { db } = context;
   const found = findAs(db, key, HashValue);
@@ -29,6 +35,7 @@ function runSet(context: RunContext, { key, pairs }: SetRequest): number | Error
   const hash = found ?? new HashValue(db.hash);
   const created = hash.setAll(pairs, limitsOf(context.keyspace));
   oweForm(context.budget, before, hash);
+  tellFields(context, pairs);
   if (found === undefined) db.set(key, hash, pairs.length / 2);
   else db.touch(key, pairs.length / 2);
   return created;
@@ -54,6 +61,7 @@ function runHsetnx(context: RunContext, { key, field, value }: SetnxRequest): Re
   const hash = found ?? new HashValue(db.hash);
   hash.set(field, value, limitsOf(context.keyspace));
   oweForm(context.budget, before, hash);
+  db.tellField(field);
   if (found === undefined) db.set(key, hash);
   else db.touch(key);
   return 1;

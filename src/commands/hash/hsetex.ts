@@ -8,6 +8,7 @@ import { fieldValues } from '../feed/hash-effects.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { findAs, noteChange, oweForm } from '../lookup.ts';
 import { fieldDeadline, readFieldTime, withFieldsLast } from './fields.ts';
+import { tellFields } from './hset.ts';
 import { UPDATED } from './key.ts';
 
 type Condition = 'always' | 'if-none-present' | 'if-all-present';
@@ -87,6 +88,7 @@ function runHsetex(context: RunContext, request: SetexRequest): Reply {
   const found = findAs(db, key, HashValue);
   if (isError(found)) return found;
   if (!holds(request.condition, found, pairs)) return 0;
+  tellFields(context, pairs);
   if (deadline !== undefined && deadline <= now) {
     // The new values would expire at once.
     if (found === undefined) {

@@ -41,6 +41,7 @@ function runHpersist(context: RunContext, { key, asked }: Request): Reply {
     if (!hash.has(field)) return NO_FIELD;
     if (!hash.persist(field)) return NO_DEADLINE;
     changed = true;
+    db.tellField(field);
     return PERSISTED;
   });
   if (changed) noteChange(db, key, hash);

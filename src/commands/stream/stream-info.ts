@@ -48,6 +48,9 @@ export function runStreamInfo(
   if (isError(full)) return full;
   const { budget } = context;
   const { entries } = stream;
+  // Programs for Redis 7 count the fields of FULL, so it has the newer ones only where they are used.
+  const showsProducers =
+    context.keyspace.level >= FIFTH_LEVEL && (full === undefined || stream.producers !== undefined);
   const facts: (readonly [Reply, Reply])[] = [
     ['length', stream.size],
     ['radix-tree-keys', entries.nodeCount],
@@ -56,7 +59,7 @@ export function runStreamInfo(
     ['max-deleted-entry-id', idReply(stream.maxDeletedId)],
     ['entries-added', stream.entriesAdded],
     ['recorded-first-entry-id', idReply(entries.first)],
-    ...(context.keyspace.level >= FIFTH_LEVEL ? producerFacts(context, stream) : []),
+    ...(showsProducers ? producerFacts(context, stream) : []),
   ];
   if (full === undefined) {
     facts.push(['groups', stream.groups.length]);
@@ -68,7 +71,7 @@ export function runStreamInfo(
     facts.push(['entries', firstEntries(budget, stream, full)]);
     facts.push([
       'groups',
-      stream.groups.map((group) => groupReply(context, { stream, group }, full)),
+      stream.groups.map((group) => groupReply(budget, { stream, group }, full)),
     ]);
   }
   return new MapReply(facts);
@@ -114,11 +117,7 @@ function firstEntries(budget: Budget, stream: Stream, count: number): Reply[] {
   return replies;
 }
 
-function groupReply(
-  { budget, keyspace }: RunContext,
-  { stream, group }: StreamAndGroup,
-  count: number,
-): Reply {
+function groupReply(budget: Budget, { stream, group }: StreamAndGroup, count: number): Reply {
   budget.answer(1, INFO_BYTES);
   const { name, lastId, entriesRead, pending, consumers } = group;
   const shown: Reply[] = [];
@@ -132,9 +131,8 @@ function groupReply(
     ['entries-read', entriesRead === UNKNOWN_READ ? null : entriesRead],
     ['lag', stream.lag(group) ?? null],
     ['pel-count', pending.size],
-    ...(keyspace.level >= FIFTH_LEVEL || group.releasedCount > 0
-      ? [['nacked-count', group.releasedCount] as const]
-      : []),
+    // Clients for Redis 7 may reject a field that they do not know.
+    ...(group.releasedCount > 0 ? [['nacked-count', group.releasedCount] as const] : []),
     ['pending', shown],
     ['consumers', consumers.map((consumer) => consumerReply(budget, { group, consumer }, count))],
   ]);

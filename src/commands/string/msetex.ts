@@ -43,6 +43,7 @@ function runMsetex(context: RunContext, request: MsetexRequest): Reply {
     if (pairs.some(([key]) => (db.lookupWrite(key) !== undefined) !== wanted)) return 0;
   }
   for (const [key, value] of pairs) {
+    if (ttl === 'keep') db.tellOverwrite(key, value);
     if (ttl === 'keep') db.update(key, value);
     else db.set(key, value);
     if (deadline !== undefined) db.expireAt(key, deadline, 0);

@@ -1,3 +1,4 @@
+import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { StringValue } from '../../keyspace/string/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
@@ -82,9 +83,15 @@ function runSet(context: RunContext, request: SetRequest): Reply {
   const holds = request.condition === 'always' || isMet(context, key, request.condition);
   if (isError(holds)) return holds;
   if (!holds) return request.answer === 'old' ? old : request.answer === 'flag' ? 0 : null;
-  if (ttl === 'keep') db.update(key, request.value);
-  else db.set(key, request.value);
-  if (deadline !== undefined) db.expireAt(key, deadline, 0);
+  if (deadline !== undefined && deadline <= context.now && context.keyspace.level >= FIFTH_LEVEL) {
+    db.delete(key);
+  } else if (ttl === 'keep') {
+    db.tellOverwrite(key, request.value);
+    db.update(key, request.value);
+  } else {
+    db.set(key, request.value);
+    if (deadline !== undefined) db.expireAt(key, deadline, 0);
+  }
   return request.answer === 'old' ? old : request.answer === 'flag' ? 1 : OK;
 }
 

@@ -16,7 +16,10 @@ import { ListpackWriter } from './listpack-writer.ts';
 import { packId } from './packed-id.ts';
 import type { Writer } from './writer.ts';
 
-/** That of Redis 7.0, of 7.2, which has consumers' active times, or of 8.8, which has released entries and producers. */
+/**
+ * That of Redis 7.0, of 7.2, which has consumers' active times, or of 8.8, which has released entries
+ * and producers.
+ */
 type WrittenForm = 2 | 3 | 5;
 
 export function encodeStream(stream: Stream, form: WrittenForm, writer: Writer): void {

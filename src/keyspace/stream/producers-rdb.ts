@@ -36,7 +36,7 @@ export function encodeProducers(producers: Producers | undefined, writer: Writer
   writer.length(duplicates);
 }
 
-/** Returns a copy of their bytes, with only the framing checked: the feature level decides what becomes of them. */
+/** Copies their bytes, and checks only the framing: the feature level decides what becomes of them. */
 export function takeProducers(reader: Reader): Buffer {
   const bytes = reader.rest();
   reader.unsigned();

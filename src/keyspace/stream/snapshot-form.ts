@@ -34,7 +34,7 @@ import {
 } from './snapshot-records.ts';
 import { Stream } from './stream.ts';
 
-/** A stream without groups and producers is kept in one piece if its only node has at most this many bytes. */
+/** A stream without groups and producers is one piece if its only node has at most this many bytes. */
 const SMALL_NODE_BYTES = 1024;
 
 function isSmall(stream: Stream): boolean {

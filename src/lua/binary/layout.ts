@@ -8,6 +8,7 @@ export const FILE_SHA256 = {
   'stock.image': '2db35c387ce647e402b431401c5a374bbb5eba015ad1f19288efa69352eff61c',
   'stock.wasm': 'cba969b97e8a319eba8996b5df488aed5cdd22a56f2de53b42598e474014e610',
   'metered.image': '456ebf5f7524ede449c6395b22862288416d122a41c44b5100a9946f5af7eb74',
+  'metered-5.image': '36aaed0ce7d6af46d631468ddda9ff99c4438b0130872f913509b0533fe412a5',
   'metered.wasm': 'ec4cccc5f6da45f9170586588431b20f5a0abc2500d0a8d24248d3e1b2503727',
 } as const;
 export type LuaFile = keyof typeof FILE_SHA256;

@@ -1,4 +1,4 @@
-import { REDIS_VERSION, VERSION } from '../../base/version.ts';
+import { VERSION } from '../../base/version.ts';
 import type { LocalReplication } from '../../commands/load/local-replication.ts';
 import type {
   ClientFacts,
@@ -50,7 +50,6 @@ export interface ViewHost extends InfoSource {
 export class LocalView implements LocalNode {
   readonly admin: Admin;
   readonly version: string = VERSION;
-  readonly redisVersion: string = REDIS_VERSION;
   readonly copies: CopyWaits;
   readonly #server: ViewHost;
 
@@ -117,6 +116,10 @@ export class LocalView implements LocalNode {
     const peak = Math.max(facts.memory.peak, total);
     const resident = world.process.resident();
     return { used: total, peak, resident, clients: clients.count, clientBuffers, databases };
+  }
+
+  get redisVersion(): string {
+    return this.#server.node.redisVersion;
   }
 
   get keyspace(): Keyspace | null {

@@ -1,4 +1,10 @@
-import { type FeatureLevel, NEWEST_LEVEL, UnsupportedLevel } from '../../base/feature-level.ts';
+import {
+  type FeatureLevel,
+  FIRST_LEVEL,
+  NEWEST_LEVEL,
+  redisVersionAt,
+  UnsupportedLevel,
+} from '../../base/feature-level.ts';
 import { asNodeId, NO_NODE, type NodeId } from '../../base/ids.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
@@ -8,6 +14,7 @@ import { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Member } from '../../raft/configuration.ts';
 import { nodeIdFromRandom } from '../../raft/raft.ts';
 import type { Restored } from '../../raft/setup.ts';
+import { allowedLevel } from '../../replica/feature-levels.ts';
 import { LogStore } from '../../replica/log-store.ts';
 import { receiveEntries } from '../../replica/received.ts';
 import { salvagedMembers } from '../../replica/repair/assessment.ts';
@@ -102,6 +109,13 @@ export class Node {
   /** The feature level as of the last applied entry. */
   get level(): FeatureLevel {
     return this.#replica?.keyspace.level ?? NEWEST_LEVEL;
+  }
+
+  /** What this node reports as `redis_version`. It does not drop while a start replays the log. */
+  get redisVersion(): string {
+    const level = this.#replica?.levels.required ?? FIRST_LEVEL;
+    const isKnown = level > FIRST_LEVEL || (this.#replica?.applied ?? 0) > 0;
+    return redisVersionAt(isKnown ? level : allowedLevel(this.#setup.settings));
   }
 
   /** Whether {@link level} will rise without an upgrade, once more of the log is applied. */

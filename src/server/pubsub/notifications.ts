@@ -1,4 +1,5 @@
 import { KeyEvents } from '../../commands/events.ts';
+import { SUBKEY_CHANNELS } from '../../commands/pubsub/subkey-events.ts';
 import type { Config } from '../../config/config.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { KeyObservers } from './observers.ts';
@@ -32,7 +33,7 @@ export class Notifications {
     // Without a channel there is nothing to publish.
     const isForeign = (db: number, key: string): boolean =>
       keyspace.database(db).isForeign(key) && keyspace.crossGroup.scope?.hasLoan(db, key) !== true;
-    const events = /[KE]/.test(classes)
+    const events = [...`KE${SUBKEY_CHANNELS}`].some((channel) => classes.includes(channel))
       ? new KeyEvents(keyspace.outbox, classes, isForeign, this.#isReplica)
       : null;
     this.#events = events;

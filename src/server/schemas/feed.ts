@@ -111,3 +111,12 @@ export const ARCHIVE_ORIGIN: Schema = object(
   },
   { isOfStandby: FLAG },
 );
+
+/** Names have one char for each byte. */
+const NAME: Schema = { type: 'string', pattern: '^[\\x00-\\xff]*$' };
+
+export const PRODUCERS_NOTE: Schema = object({
+  facts: object(fields(COUNT, 'duration maxSize added duplicates')),
+  forget: { anyOf: [{ const: 'all' }, list(tuple(NAME, NAME))] },
+  remember: list(tuple(NAME, NAME, NAME)),
+});

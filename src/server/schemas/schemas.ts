@@ -23,6 +23,7 @@ import {
   FEED_PROGRESS,
   FEED_SCOPE,
   FOLLOW_CHECK,
+  PRODUCERS_NOTE,
 } from './feed.ts';
 import {
   AGGREGATE_PART,
@@ -264,6 +265,7 @@ export const SCHEMAS: Readonly<Record<SchemaName, Schema>> = {
   feedProgress: FEED_PROGRESS,
   feedExport: FEED_EXPORT,
   followCheck: FOLLOW_CHECK,
+  producersNote: PRODUCERS_NOTE,
   archiveOrigin: ARCHIVE_ORIGIN,
   null: { type: 'null' },
   flag: FLAG,

@@ -1,5 +1,5 @@
 import { addressText } from '../../base/address.ts';
-import { REDIS_VERSION, VERSION } from '../../base/version.ts';
+import { VERSION } from '../../base/version.ts';
 import { COMPARED_PASSWORDS, COMPARED_SETTINGS, RENAMED } from '../../status/settings.ts';
 import type {
   ClientsStatus,
@@ -21,7 +21,7 @@ export function serverStatus(source: StatusSource): ServerStatus {
   const cpu = world.process.cpu();
   return {
     version: VERSION,
-    redisVersion: REDIS_VERSION,
+    redisVersion: source.node.redisVersion,
     runtime: world.process.runtime,
     os: world.process.os,
     pid: world.process.pid,

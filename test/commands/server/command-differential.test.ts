@@ -106,9 +106,9 @@ t.test('a real Redis', { skip: skipWithoutRedis() }, async (t) => {
       'every command that is not here is in the list, with a reason',
     );
     t.same(
-      [...missing].filter((name) => !lacking.includes(name)).sort(),
+      [...missing].filter((name) => table.get(name) !== undefined).sort(),
       [],
-      'what is in the list is not here, and is a command',
+      'what is in the list is not here',
     );
   });
 

@@ -106,6 +106,14 @@ t.test('XIDMPRECORD names an entry that exists', async (t) => {
   t.same(factsOf(h), [100, 100, 1, 1, 1, 1]);
 });
 
+t.test('XINFO STREAM FULL has the fields once the stream has producers', async (t) => {
+  const h = new Harness();
+  run(h, 'XADD s 1 a 1');
+  t.match(run(h, 'XINFO STREAM s FULL'), { length: 18 });
+  run(h, 'XADD s IDMP p 1 * a 1');
+  t.match(run(h, 'XINFO STREAM s FULL'), { length: 30, 20: 'iids-tracked', 21: 1 });
+});
+
 t.test('bad arguments', async (t) => {
   const h = new Harness();
   run(h, 'XADD s 1 a 1');

@@ -74,7 +74,6 @@ t.test('XINFO STREAM FULL says everything', async (t) => {
     3,
     'recorded-first-entry-id',
     '1-0',
-    ...UNUSED_PRODUCERS,
     'entries',
     [
       ['1-0', ['f', 'v1']],
@@ -94,8 +93,6 @@ t.test('XINFO STREAM FULL says everything', async (t) => {
         1,
         'pel-count',
         1,
-        'nacked-count',
-        0,
         'pending',
         [['2-0', 'a', now, 1]],
         'consumers',
@@ -123,7 +120,7 @@ t.test('XINFO STREAM FULL shows ten of everything, or COUNT', async (t) => {
   for (let i = 1; i <= 30; i++) h.call('XADD', 's', `${i}`, 'f', 'v');
   const shown = (...words: string[]) => {
     const reply = h.call('XINFO', 'STREAM', 's', 'FULL', ...words);
-    return Array.isArray(reply) ? reply[27].length : reply;
+    return Array.isArray(reply) ? reply[15].length : reply;
   };
   t.same(
     [shown(), shown('COUNT', '3'), shown('COUNT', '0'), shown('COUNT', '-1')],
@@ -184,15 +181,14 @@ t.test('a consumer that asks and gets nothing is seen, not active', async (t) =>
 t.test('what has names is a map', async (t) => {
   const h = withGroup();
   const full = h.reply('XINFO', 'STREAM', 's', 'FULL');
-  t.match(keysOf(full), { length: 15 });
-  const groups = full instanceof MapReply ? full.pairs[14]?.[1] : undefined;
+  t.match(keysOf(full), { length: 9 });
+  const groups = full instanceof MapReply ? full.pairs[8]?.[1] : undefined;
   t.same(keysOf(Array.isArray(groups) ? groups[0] : undefined), [
     'name',
     'last-delivered-id',
     'entries-read',
     'lag',
     'pel-count',
-    'nacked-count',
     'pending',
     'consumers',
   ]);
