@@ -113,6 +113,29 @@ export const MODULE_PARAMETERS: Readonly<Record<keyof ModuleLimits, ParameterOf<
   },
 };
 
+export const IDEMPOTENCE_PARAMETERS: Readonly<
+  Record<keyof IdempotenceLimits, ParameterOf<number>>
+> = {
+  streamIdmpDuration: {
+    name: 'stream-idmp-duration',
+    type: 'int',
+    default: DEFAULT_LIMITS.streamIdmpDuration,
+    min: 1,
+    max: HIGHEST_LIMITS.streamIdmpDuration,
+    change: 'any-time',
+    text: 'Seconds for which `XADD IDMP` remembers an id. A stream keeps the value of its first use, until `XCFGSET`. The value of the leader applies.',
+  },
+  streamIdmpMaxsize: {
+    name: 'stream-idmp-maxsize',
+    type: 'int',
+    default: DEFAULT_LIMITS.streamIdmpMaxsize,
+    min: 1,
+    max: HIGHEST_LIMITS.streamIdmpMaxsize,
+    change: 'any-time',
+    text: 'Ids that `XADD IDMP` remembers of each producer. A stream keeps the value of its first use, until `XCFGSET`. The value of the leader applies.',
+  },
+};
+
 function threshold(
   setting: EncodingSetting,
   facts: Pick<IntParameter | MemoryParameter, 'name' | 'alias' | 'type' | 'text'>,

@@ -1,8 +1,12 @@
 import type { LdapSettings } from '../base/ldap-settings.ts';
 import { MAX_DATABASES } from '../keyspace/database-count.ts';
-import { DEFAULT_LIMITS, HIGHEST_LIMITS, type SearchLimits } from '../keyspace/limits.ts';
+import type { SearchLimits } from '../keyspace/limits.ts';
 import { INT32_MAX, INT64_MAX, type ParameterOf, UINT32_MAX } from './parameter.ts';
-import { ENCODING_PARAMETERS, MODULE_PARAMETERS } from './parameters-encodings.ts';
+import {
+  ENCODING_PARAMETERS,
+  IDEMPOTENCE_PARAMETERS,
+  MODULE_PARAMETERS,
+} from './parameters-encodings.ts';
 import type { RaftSetting } from './parameters-raft.ts';
 import type { TestHook } from './parameters-test-hooks.ts';
 import type { TlsSetting } from './parameters-tls.ts';
@@ -457,24 +461,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
   },
   ...ENCODING_PARAMETERS,
   ...MODULE_PARAMETERS,
-  streamIdmpDuration: {
-    name: 'stream-idmp-duration',
-    type: 'int',
-    default: DEFAULT_LIMITS.streamIdmpDuration,
-    min: 1,
-    max: HIGHEST_LIMITS.streamIdmpDuration,
-    change: 'any-time',
-    text: 'Seconds for which `XADD IDMP` remembers an id. A stream keeps the value of its first use, until `XCFGSET`. The value of the leader applies.',
-  },
-  streamIdmpMaxsize: {
-    name: 'stream-idmp-maxsize',
-    type: 'int',
-    default: DEFAULT_LIMITS.streamIdmpMaxsize,
-    min: 1,
-    max: HIGHEST_LIMITS.streamIdmpMaxsize,
-    change: 'any-time',
-    text: 'Ids that `XADD IDMP` remembers of each producer. A stream keeps the value of its first use, until `XCFGSET`. The value of the leader applies.',
-  },
+  ...IDEMPOTENCE_PARAMETERS,
   streamNodeMaxEntries: {
     name: 'stream-node-max-entries',
     type: 'int',

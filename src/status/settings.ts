@@ -19,6 +19,7 @@ const OF_CLUSTER: readonly string[] = [
   ...['bf-error-rate', 'bf-initial-size', 'bf-expansion-factor'],
   ...['json.max-path-limit', 'json.max-document-size'],
   ...['stream-node-max-entries', 'stream-node-max-bytes', 'stop-writes-on-bgsave-error'],
+  ...['stream-idmp-duration', 'stream-idmp-maxsize'],
   ...['raft.quorum-reads', 'raft.pubsub', 'raft.max-feature-level'],
 ];
 

@@ -40,7 +40,7 @@ const LINE =
   'id=7 addr=127.0.0.1:50007 laddr=127.0.0.1:6379 fd=-1 name=me age=3 idle=1 flags=N db=2 sub=0 ' +
   'psub=0 ssub=0 multi=-1 watch=0 qbuf=26 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 ' +
   'oll=0 omem=0 tot-mem=26 events=r cmd=client|list user=default redir=-1 resp=3 ' +
-  'lib-name=ioredis lib-ver=6.0.0 tot-net-in=0 tot-net-out=0 tot-cmds=1\n';
+  'lib-name=ioredis lib-ver=6.0.0 io-thread=0 tot-net-in=0 tot-net-out=0 tot-cmds=1\n';
 
 function withOne(): FakeContext {
   const context = new FakeContext();
@@ -59,7 +59,7 @@ function withOne(): FakeContext {
   return context;
 }
 
-t.test('CLIENT LIST and INFO write the line of Redis 7.4', async (t) => {
+t.test('CLIENT LIST and INFO write the line of Redis 8.0', async (t) => {
   const context = withOne();
   t.equal(context.wire('CLIENT LIST'), `$${LINE.length}\r\n${LINE}\r\n`);
   const own = LINE.replace(/ tot-net-in.*/, '');

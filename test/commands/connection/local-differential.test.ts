@@ -178,7 +178,15 @@ t.test(
         .split(' ')
         .map((field) => field.slice(0, field.indexOf('=')));
     const own = seen(new FakeContext(), ['CLIENT', 'LIST']);
-    const added = ['watch', 'lib-name', 'lib-ver', 'tot-net-in', 'tot-net-out', 'tot-cmds'];
+    const added = [
+      'watch',
+      'lib-name',
+      'lib-ver',
+      'io-thread',
+      'tot-net-in',
+      'tot-net-out',
+      'tot-cmds',
+    ];
     t.same(
       names(own).filter((name) => !added.includes(name)),
       names(await redis.call('CLIENT', 'LIST')).filter((name) => !added.includes(name)),

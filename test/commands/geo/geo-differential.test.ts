@@ -1,4 +1,5 @@
 import t from 'tap';
+import { FOURTH_LEVEL } from '../../../src/base/feature-level.ts';
 import { Prng } from '../../../src/base/prng.ts';
 import { SEED } from '../../support/seed.ts';
 import { Harness } from '../harness.ts';
@@ -214,6 +215,8 @@ t.test('random commands on positions are answered as by Redis', { skip }, async 
   t.teardown(() => redis.stop());
   const random = new Prng(SEED, 7);
   const h = new Harness();
+  // That level writes coordinates as Redis 7 does. The conformance test compares the newest with Redis 8.
+  h.keyspace.level = FOURTH_LEVEL;
   for (let done = 0; done < COMMANDS; done += BATCH) {
     const commands: string[][] = [];
     for (let i = 0; i < BATCH; i++) commands.push(pick(random, GENERATORS)(random));

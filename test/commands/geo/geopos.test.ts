@@ -1,4 +1,5 @@
 import t from 'tap';
+import { FOURTH_LEVEL } from '../../../src/base/feature-level.ts';
 import { NULL_ARRAY } from '../../../src/resp/reply.ts';
 import { Harness } from '../harness.ts';
 
@@ -10,16 +11,21 @@ function sicily(): Harness {
   return h;
 }
 
-t.test('GEOPOS answers coordinates with 17 places', async (t) => {
-  const h = sicily();
-  t.same(h.call('GEOPOS', 'Sicily', 'Palermo', 'x', 'Catania'), [
-    ['13.36138933897018433', '38.11555639549629859'],
-    null,
-    ['15.08726745843887329', '37.50266842333162032'],
-  ]);
-  t.same(h.reply('GEOPOS', 'none', 'a'), [NULL_ARRAY]);
-  t.same(h.call('GEOPOS', 'Sicily'), []);
-});
+t.test(
+  'GEOPOS answers coordinates with the fewest digits, and at level 4 with 17 places',
+  async (t) => {
+    const h = sicily();
+    t.same(h.call('GEOPOS', 'Sicily', 'Palermo'), [['13.361389338970184', '38.1155563954963']]);
+    h.keyspace.level = FOURTH_LEVEL;
+    t.same(h.call('GEOPOS', 'Sicily', 'Palermo', 'x', 'Catania'), [
+      ['13.36138933897018433', '38.11555639549629859'],
+      null,
+      ['15.08726745843887329', '37.50266842333162032'],
+    ]);
+    t.same(h.reply('GEOPOS', 'none', 'a'), [NULL_ARRAY]);
+    t.same(h.call('GEOPOS', 'Sicily'), []);
+  },
+);
 
 t.test('GEOHASH answers standard geohashes', async (t) => {
   const h = sicily();

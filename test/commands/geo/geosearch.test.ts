@@ -43,7 +43,7 @@ t.test('results come with distance, hash and position', async (t) => {
   const h = sicily();
   const options = ['COUNT', '1', 'WITHCOORD', 'WITHDIST', 'WITHHASH'];
   t.same(h.call('GEOSEARCH', 'Sicily', ...FROM, ...BOX, ...options), [
-    ['Catania', '56.4413', 3479447370796909, ['15.08726745843887329', '37.50266842333162032']],
+    ['Catania', '56.4413', 3479447370796909, ['15.087267458438873', '37.50266842333162']],
   ]);
   t.same(h.call('GEORADIUS', 'Sicily', '15', '37', '200', 'km', 'WITHDIST', 'ASC'), [
     ['Catania', '56.4413'],

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { FOURTH_LEVEL } from '../../../src/base/feature-level.ts';
 import { FakeCollection } from '../../keyspace/fake-collection.ts';
 import { Harness } from '../harness.ts';
 
@@ -69,8 +70,17 @@ t.test('SET takes the time to live away unless KEEPTTL is given', async (t) => {
   t.equal(call('TTL', 'k'), -1);
 });
 
-t.test('SET with a time in the past makes a key that is gone', async (t) => {
+t.test('SET with a time in the past only deletes the key', async (t) => {
   const { harness, call } = bound();
+  call('SET', 'k', 'old');
+  t.equal(call('SET', 'k', 'v', 'GET', 'PXAT', '1'), 'old');
+  harness.pass(1);
+  t.same([call('DBSIZE'), harness.keyspace.expired], [0, 0]);
+});
+
+t.test('at level 4 it makes a key that is gone', async (t) => {
+  const { harness, call } = bound();
+  harness.keyspace.level = FOURTH_LEVEL;
   t.equal(call('SET', 'k', 'v', 'PXAT', '1'), 'OK');
   t.equal(call('GET', 'k'), null);
   harness.pass(1);

@@ -1,12 +1,12 @@
 /** balsa may report a version of Redis only while it has all of that version's commands and options. */
 import t from 'tap';
-import { REDIS_VERSION } from '../../../src/base/version.ts';
-import { MISSING } from '../../../src/commands/missing.ts';
-import { missingTypeOf } from '../../../src/commands/missing-types.ts';
-import { wholeTable } from '../../../src/commands/whole-table.ts';
-import { parseEventClasses } from '../../../src/config/formats.ts';
-import { redis8, skipWithoutRedis8 } from '../../support/redis-8.ts';
-import { RedisServer } from '../redis-server.ts';
+import { REDIS_VERSION } from '../../src/base/version.ts';
+import { MISSING } from '../../src/commands/missing.ts';
+import { missingTypeOf } from '../../src/commands/missing-types.ts';
+import { wholeTable } from '../../src/commands/whole-table.ts';
+import { parseEventClasses } from '../../src/config/formats.ts';
+import { redis8, skipWithoutRedis8 } from '../support/redis-8.ts';
+import { RedisServer } from '../commands/redis-server.ts';
 
 const table = wholeTable();
 /** The groups of commands about a server, which balsa may lack for a reason. */
