@@ -5,8 +5,8 @@ import { MISSING } from '../../src/commands/missing.ts';
 import { missingTypeOf } from '../../src/commands/missing-types.ts';
 import { wholeTable } from '../../src/commands/whole-table.ts';
 import { parseEventClasses } from '../../src/config/formats.ts';
-import { redis8, skipWithoutRedis8 } from '../support/redis-8.ts';
 import { RedisServer } from '../commands/redis-server.ts';
+import { redis8, skipWithoutRedis8 } from '../support/redis-8.ts';
 
 const table = wholeTable();
 /** The groups of commands about a server, which balsa may lack for a reason. */
