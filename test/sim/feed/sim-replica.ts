@@ -6,7 +6,7 @@ import {
   type SourceItem,
 } from '../../../src/commands/follow/source-stream.ts';
 import { LIBRARY } from '../../../src/commands/scripting/libraries.ts';
-import { SEARCH_ITEM } from '../../../src/commands/search/catalog.ts';
+import { INDEX, SEARCH_ITEM } from '../../../src/commands/search/catalog.ts';
 import { feedValue, Mixer } from '../../../src/keyspace/digest.ts';
 import type { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { Stream } from '../../../src/keyspace/stream/stream.ts';
@@ -15,6 +15,7 @@ import { Args } from '../../../src/resp/args.ts';
 import { encodeCommand } from '../../../src/resp/command-encoder.ts';
 import { parseCommand } from '../../../src/resp/command-parser.ts';
 import { isError } from '../../../src/resp/reply.ts';
+import { withInitialScan } from '../../../src/search/alter.ts';
 import type { Address, Socket, World } from '../../../src/world/world.ts';
 import { type Command, Dataset, imported } from '../../redis-files/fixture.ts';
 import type { SimCluster } from '../sim-cluster.ts';
@@ -191,7 +192,10 @@ export function contentOf(keyspace: Keyspace): Record<string, string> {
     }
     keyspace.programs.forEach((key, value) => {
       const isDefinition = key.startsWith(SEARCH_ITEM) && keyspace.level >= FOURTH_LEVEL;
-      if (isDefinition || key.startsWith(LIBRARY)) content[key] = describe(value);
+      // As in Redis, an index that comes with a file has scanned all keys.
+      const kept =
+        key.startsWith(INDEX) && typeof value === 'string' ? withInitialScan(value) : value;
+      if (isDefinition || key.startsWith(LIBRARY)) content[key] = describe(kept);
     });
   });
   return content;

@@ -24,6 +24,7 @@ import { crossBank } from './clients/cross-group/bank.ts';
 import { crossBatches, crossFlushes } from './clients/cross-group/batches.ts';
 import { crossDeadlines } from './clients/cross-group/deadlines.ts';
 import { crossText } from './clients/cross-group/full-text.ts';
+import { crossIndexOptions } from './clients/cross-group/index-options.ts';
 import { crossLeases } from './clients/cross-group/leases.ts';
 import { longPipelines } from './clients/cross-group/long-pipelines.ts';
 import { crossMessages } from './clients/cross-group/messages.ts';
@@ -87,6 +88,7 @@ const CROSS_GROUP: readonly Feature[] = [
     crossTokens,
     crossQueues,
     crossSearch,
+    crossIndexOptions,
     crossText,
     autoPlacement,
   ],

@@ -17,6 +17,7 @@ const CHANGES: Readonly<Record<string, readonly string[]>> = {
   'raft.snapshot-req-max-count': ['1', '32'],
   'raft.shardgroup-update-interval': ['500', '5000'],
   'stream-node-max-entries': ['100', '3'],
+  'search-max-search-results': ['1000000', '-1'],
   'notify-keyspace-events': ['', 'KEA'],
   'slowlog-log-slower-than': ['0', '10000'],
 };

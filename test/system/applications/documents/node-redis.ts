@@ -75,6 +75,19 @@ async function aggregate({ ft }: Client, index: string, n: number): Promise<void
   ]);
 }
 
+async function inspect({ ft }: Client, index: string, n: number): Promise<void> {
+  assert.equal(await ft.explain(index, '@color:{red}'), 'TAG:@color {\n  red\n}\n');
+  assert.deepEqual(await ft.explainCli(index, '*'), ['<WILDCARD>', '']);
+  assert.deepEqual({ ...(await ft.configGet('DEFAULT_DIALECT')) }, { DEFAULT_DIALECT: '1' });
+  const { results, profile } = await ft.profileSearch(index, '@color:{red}');
+  assert.equal(results.total, n);
+  assert.match(JSON.stringify(profile), /Shards.*Total profile time.*Iterators profile.*TAG/);
+  const counted = await ft.profileAggregate(index, '*', {
+    STEPS: [{ type: 'GROUPBY', REDUCE: { type: 'COUNT', AS: 'all' } }],
+  });
+  assert.equal(counted.results.results[0].all, `${2 * n}`);
+}
+
 async function filter({ bf }: Client, key: string, n: number): Promise<void> {
   assert.deepEqual(await bf.mAdd(key, [`${n}`, '1']), [true, false]);
   assert.deepEqual(await bf.mExists(key, [`${n}`, `${n + 1}`]), [true, false]);
@@ -96,18 +109,26 @@ export function moduleCalls(RESP: 2 | 3): Program {
       '$.at': {
         type: 'VECTOR',
         AS: 'at',
-        ALGORITHM: 'HNSW',
+        ALGORITHM: RESP === 2 ? 'HNSW' : 'SVS-VAMANA',
         TYPE: 'FLOAT32',
         DIM: 2,
         DISTANCE_METRIC: 'L2',
       },
     } as const;
-    await client.ft.create(index, schema, { ON: 'JSON', PREFIX: `${index}:` });
+    await client.ft.configSet('MAXSEARCHRESULTS', '10000');
+    await client.ft.create(index, schema, {
+      ON: 'JSON',
+      PREFIX: `${index}:`,
+      FILTER: '@price > 0',
+      TEMPORARY: 3600,
+      SKIPINITIALSCAN: true,
+    });
     await client.bf.reserve(`seen${RESP}`, 1e-9, 1000);
     return async (n) => {
       await edit(client, `cart${RESP}`, n);
       await search(client, index, n);
       await aggregate(client, index, n);
+      await inspect(client, index, n);
       await filter(client, `seen${RESP}`, n);
     };
   };
