@@ -16,6 +16,7 @@ import { isUnsyncedByDefault, ownedProblems } from './owned.ts';
 import type { Parameter } from './parameter.ts';
 import { findParameter } from './parameters.ts';
 import { parameterFromFile, readPasswordFile } from './password-file.ts';
+import { readModuleArguments } from './redis/module-arguments.ts';
 import { contradictionIn, hasRaftLog } from './redis/refusals.ts';
 import { applyRenames } from './rename-lines.ts';
 import { suggestName } from './suggest.ts';
@@ -214,7 +215,7 @@ function apply(launching: Launching, directive: Directive): readonly string[] {
   if (password !== undefined) return applyPasswordFile(launching, password, words);
   switch (name.toLowerCase()) {
     case 'loadmodule':
-      return applyModule(launching, words);
+      return applyModule(launching, directive);
     case 'user':
       launching.users.push(directive);
       return [];
@@ -292,17 +293,14 @@ const BUILT_IN: readonly (readonly [file: RegExp, notice: string])[] = [
  * `loadmodule PATH`, followed by what RedisRaft took as arguments: `name=value` in its first
  * generation, `name value` in its second.
  */
-function applyModule(launching: Launching, words: readonly string[]): readonly string[] {
-  const [path, ...args] = words;
+function applyModule(launching: Launching, directive: Directive): readonly string[] {
+  const [, path, ...args] = directive.words;
   if (path === undefined) return ['wrong number of arguments'];
   const shown = `loadmodule ${fromByteString(path)} has no effect`;
   const builtIn = BUILT_IN.find(([file]) => file.test(path))?.[1];
   if (builtIn !== undefined) {
     launching.notices.add(`${shown}: ${builtIn}`);
-    if (args.length > 0)
-      launching.warnings.add(
-        `${shown}, nor have its arguments. Set the parameters in docs/configuration.md instead`,
-      );
+    applyModuleArguments(launching, directive, args);
     return [];
   }
   const isRaft = /raft[^/]*$/i.test(path);
@@ -327,6 +325,22 @@ function applyModule(launching: Launching, words: readonly string[]): readonly s
     else reasons.push(...applyLegacy(launching, name, text));
   }
   return reasons;
+}
+
+function applyModuleArguments(
+  { config, outdated, warnings }: Launching,
+  directive: Directive,
+  args: readonly string[],
+): void {
+  const { settings, others } = readModuleArguments(args);
+  for (const [name, text] of settings) {
+    const reason = config.assign(name, text);
+    if (reason !== null) outdated.set(directive, `invalid '${name}' value: ${reason}`);
+  }
+  if (others.length > 0)
+    warnings.add(
+      `${directive.place}: balsa has no parameter for the module's arguments '${fromByteString(others.join(' '))}'. See docs/configuration.md`,
+    );
 }
 
 function applyLegacy(

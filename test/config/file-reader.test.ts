@@ -157,7 +157,21 @@ t.test("the lines for Redis 8's JSON, search and Bloom modules cause no warning"
 
 t.test('search settings that would change replies are named in a warning', async (t) => {
   t.match(start('search-timeout 1').warnings, [/^search-timeout 1 has no effect/]);
-  t.match(start('loadmodule redisearch.so MAXSEARCHRESULTS 10000').warnings, [/its arguments/]);
+});
+
+t.test('the arguments of a built-in module set its parameters', async (t) => {
+  const { config, warnings } = start(
+    'loadmodule redisearch.so MAXSEARCHRESULTS 10000 NOGC default_dialect 2 SAFEMODE\n' +
+      'loadmodule redisbloom.so ERROR_RATE 0.001 bf-initial-size 500',
+  );
+  t.match(config.settings, {
+    searchMaxSearchResults: 10_000,
+    searchDefaultDialect: 2,
+    bfErrorRate: 0.001,
+    bfInitialSize: 500,
+  });
+  t.match(warnings, [/no parameter for the module's arguments 'SAFEMODE'/]);
+  t.match(errors('loadmodule redisearch.so MINSTEMLEN 2'), /search-min-stem-len is not supported/);
 });
 
 t.test('a comment behind a directive is told to take its own line', async (t) => {

@@ -12,28 +12,9 @@ import {
 import { excerpt } from '../../search/errors.ts';
 import { namedValues } from '../../search/results.ts';
 import type { ContainerCommand, LocalCommand } from '../command.ts';
+import { optionName, optionValue, PREFIX, parameterValue } from './option-names.ts';
 
-const PREFIX = 'search-';
 const FACTS = { flags: ['admin', 'noscript', 'module'], group: 'search', since: '8.0.0' } as const;
-const MAXIMUM = /^search-max-(search|aggregate)-results$/;
-
-/** The other options are their parameters without the prefix, in upper case and with `_` for `-`. */
-const IRREGULAR: ReadonlyMap<string, string> = new Map([
-  ['search-ext-load', 'EXTLOAD'],
-  ['search-fork-gc-sleep-before-exit', 'FORKGC_SLEEP_BEFORE_EXIT'],
-  ['search-friso-ini', 'FRISOINI'],
-  ['search-gc-scan-size', 'GCSCANSIZE'],
-  ['search-io-threads', 'SEARCH_IO_THREADS'],
-  ['search-max-aggregate-results', 'MAXAGGREGATERESULTS'],
-  ['search-max-doctablesize', 'MAXDOCTABLESIZE'],
-  ['search-max-expansions', 'MAXEXPANSIONS'],
-  ['search-max-prefix-expansions', 'MAXPREFIXEXPANSIONS'],
-  ['search-max-search-results', 'MAXSEARCHRESULTS'],
-  ['search-min-prefix', 'MINPREFIX'],
-  ['search-min-stem-len', 'MINSTEMLEN'],
-  ['search-no-gc', 'NOGC'],
-  ['search-threads', 'SEARCH_THREADS'],
-]);
 
 interface Option {
   readonly name: string;
@@ -47,25 +28,12 @@ type Context = Parameters<LocalCommand['run']>[0];
 function optionsOf({ node, session }: Context, wanted: string): Option[] {
   return node
     .configGet(session, [`${PREFIX}*`])
-    .map(([parameter, text]): Option => {
-      const regular = parameter.slice(PREFIX.length).toUpperCase().replaceAll('-', '_');
-      return {
-        name: IRREGULAR.get(parameter) ?? regular,
-        parameter,
-        value: shown(parameter, text),
-      };
-    })
+    .map(([parameter, text]) => ({
+      name: optionName(parameter),
+      parameter,
+      value: optionValue(parameter, text),
+    }))
     .filter(({ name }) => wanted === '*' || name === wanted.toUpperCase());
-}
-
-function shown(parameter: string, text: string): string | null {
-  if (text === 'yes' || text === 'no') return `${text === 'yes'}`;
-  return text === '-1' && MAXIMUM.test(parameter) ? 'unlimited' : text || null;
-}
-
-function stored({ parameter }: Option, text: string): string {
-  if (/^(true|false)$/i.test(text)) return /^t/i.test(text) ? 'yes' : 'no';
-  return /^unlimited$/i.test(text) && MAXIMUM.test(parameter) ? '-1' : text;
 }
 
 function listing(options: readonly Option[], detailOf: (option: Option) => Reply): Reply {
@@ -119,7 +87,7 @@ const set: LocalCommand = {
     if (option === undefined) return new ErrorReply(`Invalid option \`${excerpt(name)}\``);
     return (
       context.node.configSet(
-        [[option.parameter, stored(option, args.string(3))]],
+        [[option.parameter, parameterValue(option.parameter, args.string(3))]],
         context.session,
       ) ?? OK
     );
