@@ -7,6 +7,7 @@ import {
   type SearchLimits,
 } from '../keyspace/limits.ts';
 import {
+  INT32_MAX,
   INT64_MAX,
   type IntParameter,
   type MemoryParameter,
@@ -59,6 +60,16 @@ export const ENCODING_PARAMETERS: Readonly<Record<EncodingSetting, ParameterOf<n
     type: 'memory',
     text: 'Longest member of such a sorted set',
   }),
+  listMaxListpackSize: {
+    name: 'list-max-listpack-size',
+    alias: 'list-max-ziplist-size',
+    type: 'int',
+    default: DEFAULT_LIMITS.listMaxListpackSize,
+    min: -INT32_MAX - 1,
+    max: INT32_MAX,
+    change: 'any-time',
+    text: 'Largest list for which `OBJECT ENCODING` answers `listpack`: a number of elements, or -1 to -5 for 4 to 64 KB. The value of the leader applies.',
+  },
   hllSparseMaxBytes: threshold('hllSparseMaxBytes', {
     name: 'hll-sparse-max-bytes',
     type: 'memory',

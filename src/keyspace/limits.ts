@@ -43,9 +43,18 @@ export interface IdempotenceLimits {
   readonly streamIdmpMaxsize: number;
 }
 
-export const DEFAULT_IDEMPOTENCE_LIMITS: IdempotenceLimits = {
+const DEFAULT_IDEMPOTENCE_LIMITS: IdempotenceLimits = {
   streamIdmpDuration: UNUSED_FACTS.duration,
   streamIdmpMaxsize: UNUSED_FACTS.maxSize,
+};
+
+/** All {@link DataLimits} that exist from feature level 5 on. */
+export const DEFAULT_LEVEL_5_LIMITS: SearchLimits &
+  IdempotenceLimits &
+  Pick<DataLimits, 'listMaxListpackSize'> = {
+  ...DEFAULT_SEARCH_LIMITS,
+  ...DEFAULT_IDEMPOTENCE_LIMITS,
+  listMaxListpackSize: -2,
 };
 
 /**
@@ -60,6 +69,7 @@ export interface DataLimits extends ModuleLimits, SearchLimits, IdempotenceLimit
   readonly setMaxListpackValue: number;
   readonly zsetMaxListpackEntries: number;
   readonly zsetMaxListpackValue: number;
+  readonly listMaxListpackSize: number;
   readonly hllSparseMaxBytes: number;
   readonly protoMaxBulkLen: number;
 }
@@ -76,8 +86,7 @@ export const DEFAULT_LIMITS: DataLimits = {
   hllSparseMaxBytes: 3000,
   protoMaxBulkLen: MAX_STRING_BYTES,
   ...DEFAULT_MODULE_LIMITS,
-  ...DEFAULT_SEARCH_LIMITS,
-  ...DEFAULT_IDEMPOTENCE_LIMITS,
+  ...DEFAULT_LEVEL_5_LIMITS,
 };
 
 /**
@@ -92,6 +101,7 @@ export const HIGHEST_LIMITS: DataLimits = {
   setMaxListpackValue: MAX_PACKED_ELEMENT,
   zsetMaxListpackEntries: 1024,
   zsetMaxListpackValue: MAX_PACKED_ELEMENT,
+  listMaxListpackSize: 2 ** 31,
   hllSparseMaxBytes: MOST_SPARSE_BYTES,
   protoMaxBulkLen: MAX_STRING_BYTES,
   bfErrorRate: 0.25,
@@ -120,6 +130,7 @@ export function areSameLimits(a: DataLimits, b: DataLimits): boolean {
     a.setMaxListpackValue === b.setMaxListpackValue &&
     a.zsetMaxListpackEntries === b.zsetMaxListpackEntries &&
     a.zsetMaxListpackValue === b.zsetMaxListpackValue &&
+    a.listMaxListpackSize === b.listMaxListpackSize &&
     a.hllSparseMaxBytes === b.hllSparseMaxBytes &&
     a.protoMaxBulkLen === b.protoMaxBulkLen &&
     a.bfErrorRate === b.bfErrorRate &&

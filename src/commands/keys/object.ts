@@ -1,3 +1,10 @@
+import { DEFAULT_LIMITS } from '../../keyspace/limits.ts';
+import {
+  LISTPACK_EMPTY_BYTES,
+  listpackEntryBytes,
+  listpackLimit,
+} from '../../keyspace/list/size.ts';
+import { ListValue } from '../../keyspace/list/value.ts';
 import { encodingOf, type Value } from '../../keyspace/value.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import {
@@ -8,6 +15,7 @@ import {
   type RunContext,
 } from '../command.ts';
 import { helpCommand } from '../help.ts';
+import { limitsOf } from '../limits/stored.ts';
 
 const NO_LFU: ErrorReply = new ErrorReply(
   'ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that ' +
@@ -26,6 +34,21 @@ const SHARED_INTEGERS = 10000;
 function runRefcount(value: Value): Reply {
   const shared = typeof value === 'number' && value >= 0 && value < SHARED_INTEGERS;
   return shared ? SHARED_REFERENCES : 1;
+}
+
+/** Lists are stored as for Redis's default limit. Under another one, they are measured here. */
+function runEncoding(value: Value, { keyspace, budget }: RunContext): Reply {
+  const setting = limitsOf(keyspace).listMaxListpackSize;
+  if (!(value instanceof ListValue) || setting === DEFAULT_LIMITS.listMaxListpackSize)
+    return encodingOf(value);
+  const limit = listpackLimit(setting);
+  if (value.size > limit.elements) return 'quicklist';
+  budget.look(value.size);
+  let bytes = LISTPACK_EMPTY_BYTES;
+  value.forEach((element) => {
+    bytes += listpackEntryBytes(element);
+  });
+  return bytes > limit.bytes ? 'quicklist' : 'listpack';
 }
 
 function runIdletime({ db, keyspace, now }: RunContext, key: string): Reply {
@@ -62,10 +85,12 @@ function subcommand(
 }
 
 /** Looks up a key without counting it as an access. */
-function withValue(answer: (value: Value) => Reply): (context: RunContext, key: string) => Reply {
+function withValue(
+  answer: (value: Value, context: RunContext) => Reply,
+): (context: RunContext, key: string) => Reply {
   return (context, key) => {
     const value = context.db.peek(key);
-    return value === undefined ? null : answer(value);
+    return value === undefined ? null : answer(value, context);
   };
 }
 
@@ -75,7 +100,7 @@ const encoding: DataCommand = subcommand(
     since: '2.2.3',
     summary: 'Returns the encoding of the value of a key.',
   },
-  withValue(encodingOf),
+  withValue(runEncoding),
 );
 
 const freq: DataCommand = subcommand(

@@ -2,10 +2,9 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import {
   areSameLimits,
   type DataLimits,
-  DEFAULT_IDEMPOTENCE_LIMITS,
+  DEFAULT_LEVEL_5_LIMITS,
   DEFAULT_LIMITS,
   DEFAULT_MODULE_LIMITS,
-  DEFAULT_SEARCH_LIMITS,
   HIGHEST_LIMITS,
 } from '../../keyspace/limits.ts';
 import { ErrorReply, OK } from '../../resp/reply.ts';
@@ -34,11 +33,7 @@ export function limitsOf({ programs }: Keyspace): DataLimits {
 /** `name=value,...`, as the log and snapshots hold limits. Values are capped. */
 export function formatLimits(limits: DataLimits): string {
   // Earlier levels do not know these limits, and have their defaults.
-  const later = {
-    ...DEFAULT_MODULE_LIMITS,
-    ...DEFAULT_SEARCH_LIMITS,
-    ...DEFAULT_IDEMPOTENCE_LIMITS,
-  };
+  const later = { ...DEFAULT_MODULE_LIMITS, ...DEFAULT_LEVEL_5_LIMITS };
   const names = NAMES.filter((name) => !(name in later) || limits[name] !== DEFAULT_LIMITS[name]);
   return names.map((name) => `${name}=${Math.min(limits[name], HIGHEST_LIMITS[name])}`).join(',');
 }

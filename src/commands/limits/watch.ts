@@ -9,9 +9,8 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import {
   areSameLimits,
   type DataLimits,
-  DEFAULT_IDEMPOTENCE_LIMITS,
+  DEFAULT_LEVEL_5_LIMITS,
   DEFAULT_MODULE_LIMITS,
-  DEFAULT_SEARCH_LIMITS,
 } from '../../keyspace/limits.ts';
 import { Args } from '../../resp/args.ts';
 import { copyLimits, formatLimits, limitsOf, setDataLimits } from './stored.ts';
@@ -56,8 +55,7 @@ export class DataLimitsWatch {
     return {
       ...this.#checked,
       ...(this.#level <= SECOND_LEVEL && DEFAULT_MODULE_LIMITS),
-      ...(this.#level < FIFTH_LEVEL && DEFAULT_SEARCH_LIMITS),
-      ...(this.#level < FIFTH_LEVEL && DEFAULT_IDEMPOTENCE_LIMITS),
+      ...(this.#level < FIFTH_LEVEL && DEFAULT_LEVEL_5_LIMITS),
     };
   }
 }

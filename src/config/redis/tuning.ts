@@ -78,7 +78,6 @@ export const TUNING_PARAMETERS: readonly Parameter[] = [
     int('tls-auto-reload-interval', 0),
   ]),
   ...because('balsa has its own memory layout', [
-    int('list-max-listpack-size|list-max-ziplist-size', -2, INT32_MIN),
     int('list-compress-depth', 0),
     hidden(long('list-max-ziplist-entries', 512)),
     hidden(size('list-max-ziplist-value', 64)),

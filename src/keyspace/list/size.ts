@@ -15,6 +15,13 @@ export const LISTPACK_EMPTY_BYTES = 7;
 /** Most bytes of one listpack: `list-max-listpack-size` -2, Redis's default. */
 export const NODE_BYTES = 8192;
 
+/** How large a listpack may be, for any value of `list-max-listpack-size`. */
+export function listpackLimit(setting: number): { elements: number; bytes: number } {
+  const bytes = setting >= 0 ? NODE_BYTES : 2048 * 2 ** Math.min(-setting, 5);
+  // The smallest entry has two bytes.
+  return { elements: Math.min(setting >= 0 ? Math.max(setting, 1) : bytes, bytes / 2), bytes };
+}
+
 /** Bytes that Redis assumes an entry takes besides its element when it checks for room. */
 export const ENTRY_OVERHEAD = 8;
 

@@ -160,3 +160,23 @@ t.test('level 1 keeps the defaults', async (t) => {
   say(s, 'SADD i 1');
   t.strictSame([say(s, 'STRLEN p'), say(s, 'OBJECT ENCODING i')], [21, 'intset']);
 });
+
+t.test('OBJECT ENCODING heeds list-max-listpack-size as Redis 8.8 does', async (t) => {
+  const s = scene(1);
+  for (const [setting, count, length, encoding] of [
+    [3, 3, 1, 'listpack'],
+    [3, 4, 1, 'quicklist'],
+    [0, 1, 1, 'listpack'],
+    [0, 2, 1, 'quicklist'],
+    [500, 100, 100, 'quicklist'],
+    [-1, 39, 100, 'listpack'],
+    [-1, 41, 100, 'quicklist'],
+    [-5, 600, 100, 'listpack'],
+    [-9, 700, 100, 'quicklist'],
+  ]) {
+    const push = `RPUSH l ${many(count, () => 'x'.repeat(length))}`;
+    for (const line of [`CONFIG SET list-max-listpack-size ${setting}`, 'DEL l', push])
+      say(s, line);
+    t.equal(say(s, 'OBJECT ENCODING l'), encoding, `${count} elements under ${setting}`);
+  }
+});
