@@ -20,9 +20,10 @@ const LEFT_OUT = /^(multi|exec|discard|watch|unwatch|select|xread|b[lrz].*)$/i;
 
 /**
  * In Redis, PFCOUNT changes the value to cache its result; PFDEBUG changes one without reporting
- * it; and a BITFIELD whose operations all fail extends a string but reports no change.
+ * it; and a BITFIELD whose operations all fail extends a string but reports no change. Redis 7
+ * stores the value of a SET whose deadline has passed, unlike Redis 8 and balsa.
  */
-const OTHERWISE = /^(PFCOUNT|PFDEBUG|BITFIELD .*FAIL)/i;
+const OTHERWISE = /^(PFCOUNT|PFDEBUG|BITFIELD .*FAIL|SET .* (EXAT 1000|PXAT 1000000)\b)/is;
 
 /** Whether a WATCH of all arguments is broken, and by how much the change counter grows. */
 interface Effect {

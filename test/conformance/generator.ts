@@ -30,7 +30,7 @@ export interface Generator {
    * different number would depend on the time, or take too long. `nothing`: not at all.
    */
   readonly spoil?: 'shape' | 'nothing';
-  /** It breaks a WATCH of its key here but not in Redis, so it is not drawn with one. */
+  /** Redis and balsa differ in whether it breaks a WATCH of its key, so it is not drawn with one. */
   readonly breaksWatch?: true;
   make(draw: Draw): Words | Step;
 }

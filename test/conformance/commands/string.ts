@@ -25,7 +25,7 @@ function setInThePast(draw: Draw): Step {
 }
 
 export const stringCommands: readonly Generator[] = [
-  { name: 'set', make: setInThePast },
+  { name: 'set', breaksWatch: true, make: setInThePast },
   { name: 'get', weight: 2, make: (d) => ['GET', d.key('string')] },
   { name: 'set', weight: 2, make: (d) => ['SET', d.key('string'), d.value()] },
   {
