@@ -4,7 +4,6 @@ import type { Command } from './command.ts';
 import { connectionCommands } from './connection/connection-commands.ts';
 import { externalCommands } from './external/commands.ts';
 import { psync, replconf } from './feed/psync.ts';
-import { raftSkipped } from './follow/raft-skipped.ts';
 import { replicaof, slaveof } from './follow/replicaof.ts';
 import { raftExport } from './load/raft-export.ts';
 import { raftLoad } from './load/raft-load.ts';
@@ -78,7 +77,6 @@ const raftCommands: readonly Command[] = [
   raftConfig,
   raftDebug,
   raftExport,
-  raftSkipped,
   raftInfo,
   raftLoad,
   raftNode,

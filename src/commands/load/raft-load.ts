@@ -4,6 +4,7 @@ import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import type { LocalCommand, LocalContext } from '../command.ts';
 import { wrongArity } from '../errors.ts';
+import { INDEXES, SkippedList } from '../follow/skipped.ts';
 import type { Deferred } from '../local.ts';
 import { raftCommand } from '../raft/facts.ts';
 import { matchSubcommand } from '../raft/subcommand.ts';
@@ -12,7 +13,7 @@ import { LOAD_STATUS, LOAD_STEP } from './load-entry.ts';
 
 const WRONG_ARITY: ErrorReply = wrongArity('raft.load');
 const UNKNOWN: ErrorReply = new ErrorReply(
-  'ERR RAFT.LOAD supports STATUS / FITS / BEGIN / PIECE / END / ABORT only',
+  'ERR RAFT.LOAD supports STATUS / FITS / BEGIN / PIECE / END / ABORT / SKIPPED only',
 );
 const NEEDS_LEVEL_2: ErrorReply = new ErrorReply(
   'ERR an import needs feature level 2, and the cluster is at level 1. Upgrade all nodes, and check ' +
@@ -28,14 +29,15 @@ export const raftLoad: LocalCommand = raftCommand({
   needsLevel: true,
   since: '0.2.0',
   flags: ['admin', 'noscript', 'no_multi', 'loading', 'stale', 'module'],
-  summary: 'Replaces the dataset with the records of an RDB file; used by balsa-admin import.',
-  complexity: 'PIECE: O(N) with N bytes; otherwise O(1).',
+  summary:
+    'Replaces the dataset with the records of an RDB file; used by balsa-admin import. SKIPPED lists the keys and search indexes that following has left out.',
+  complexity: 'PIECE: O(N) with N bytes; SKIPPED: O(N) with N keys; otherwise O(1).',
   syntax:
     '<STATUS | FITS bytes heap-bytes piece-bytes [BESIDE] | BEGIN id [REPLACE | DISCARD] | ' +
-    'PIECE id n version records | END id n | ABORT [id]>',
+    'PIECE id n version records | END id n | ABORT [id] | SKIPPED>',
   run(context, args) {
     if (args.count === 1) return WRONG_ARITY;
-    const words = ['STATUS', 'FITS', 'BEGIN', 'PIECE', 'END', 'ABORT'] as const;
+    const words = ['STATUS', 'FITS', 'BEGIN', 'PIECE', 'END', 'ABORT', 'SKIPPED'] as const;
     const word = matchSubcommand(args, 1, words);
     if (word === undefined) return UNKNOWN;
     const refusal = context.node.admin.stateError();
@@ -43,6 +45,7 @@ export const raftLoad: LocalCommand = raftCommand({
     if (context.node.keyspace?.level === FIRST_LEVEL)
       return context.node.admin.levelError(NEEDS_LEVEL_2);
     if (word === 'FITS') return fits(context, args);
+    if (word === 'SKIPPED') return args.count === 2 ? skipped(context) : WRONG_ARITY;
     if (word === 'STATUS')
       return args.count === 2 ? context.internal(Args.of([LOAD_STATUS])) : WRONG_ARITY;
     const discards = word === 'BEGIN' && args.count === 4 && args.is(3, 'DISCARD');
@@ -56,6 +59,12 @@ function refusalAtLevel2({ node: { keyspace } }: LocalContext): ErrorReply | nul
   return keyspace?.level === SECOND_LEVEL && !keyspace.isFollowing
     ? exclusion(keyspace, 'import')
     : null;
+}
+
+/** The database, name and type of each. An index has no database. */
+function skipped({ node: { keyspace } }: LocalContext): Reply {
+  const all = keyspace === null ? [] : SkippedList.of(keyspace).all();
+  return all.map(({ db, name, type }) => [db === INDEXES ? null : db, name, type]);
 }
 
 function fits({ node }: LocalContext, args: Args): Reply {

@@ -236,7 +236,7 @@ t.test(
       [1, 'k'],
     ]);
     t.same(
-      ask(['RAFT.SKIPPED'])[0]
+      ask(['RAFT.LOAD', 'SKIPPED'])[0]
         .map(([, name]) => name)
         .sort(),
       ['altered', 'filed', 'streamed'],

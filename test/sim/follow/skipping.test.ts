@@ -32,7 +32,7 @@ function skipping() {
     source.write(...commands);
     caughtUp();
   };
-  return { ...made, order, write, listed: () => lines(ask(['RAFT.SKIPPED'])[0]) };
+  return { ...made, order, write, listed: () => lines(ask(['RAFT.LOAD', 'SKIPPED'])[0]) };
 }
 
 t.test('without the option, the problem names the key and the option', async (t) => {
@@ -50,7 +50,7 @@ t.test('without the option, the problem names the key and the option', async (t)
   const { full } = source.syncs;
   ask(['REPLICAOF', source.host, '6379', 'skip-unsupported']);
   caughtUp();
-  t.same(ask(['GET', 'after'], ['RAFT.SKIPPED']), ['v', [[0, 'a', 'array']]]);
+  t.same(ask(['GET', 'after'], ['RAFT.LOAD', 'SKIPPED']), ['v', [[0, 'a', 'array']]]);
   t.equal(source.syncs.full, full, 'it continues where it has halted');
 });
 
@@ -70,7 +70,7 @@ t.test('keys and writes are counted and listed, also after a failover', async (t
   t.match(ask(['REPLICAOF', 'NO', 'ONE']), [
     /^OK incomplete: this cluster lacks 4 .*"array" \(array\)/,
   ]);
-  t.same(ask(['MGET', 'plain', 'n'], ['DBSIZE'], ['RAFT.SKIPPED']), [['v', '2'], 2, []]);
+  t.same(ask(['MGET', 'plain', 'n'], ['DBSIZE'], ['RAFT.LOAD', 'SKIPPED']), [['v', '2'], 2, []]);
 });
 
 t.test('the list follows what the source does to those keys', async (t) => {
@@ -156,7 +156,7 @@ t.test('several groups skip together', async (t) => {
   redis.write(['RENAME', '{a}1', '{b}1']);
   sites.source.pass(2000);
   for (const client of clients)
-    t.same(lines(client.call('RAFT.SKIPPED')), [...IN_FILE, '0 {b}1 array'].sort());
+    t.same(lines(client.call('RAFT.LOAD', 'SKIPPED')), [...IN_FILE, '0 {b}1 array'].sort());
   t.same(clients[1].call('MGET', '{a}k', '{b}k'), ['1', '2']);
   redis.write(['RENAME', '{b}1', '{a}k']);
   sites.source.pass(2000);

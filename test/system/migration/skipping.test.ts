@@ -85,7 +85,7 @@ t.test('it is followed through a kill to the cut-over', { skip: REDIS_8.skip }, 
 
   const expected = await unsupported();
   const leader = await cluster.leader();
-  const listed = await leader.call('RAFT.SKIPPED');
+  const listed = await leader.call('RAFT.LOAD', 'SKIPPED');
   t.same(listed.map(([, name]) => replyText(name)).sort(), expected);
   const reply = replyText(await leader.call('REPLICAOF', 'NO', 'ONE'));
   t.match(reply, `OK incomplete: this cluster lacks ${expected.length} of the source's keys`);

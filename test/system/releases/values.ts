@@ -108,7 +108,7 @@ export async function readValues(node: RealNode, commands: readonly Words[]): Pr
 }
 
 /**
- * These commands leave `@read` at feature level 5, so the rise adds them to the dataset's users, who had them.
+ * These commands leave `@read` at feature level 5, so the rise adds them to the users who had them.
  * A cluster may be read before or after it.
  */
 const KEPT_RIGHTS = /(?<= -@all \+@read \+set -keys) \+ft\.info \+ft\._list( \+ft\.aliaslist)?$/;
