@@ -28,6 +28,8 @@ export class Harness {
   readonly keyspace: Keyspace = new Keyspace();
   now: UnixMs = asUnixMs(1_700_000_000_000);
   selected = 0;
+  /** What a read measures its time with. */
+  clock: (() => number) | undefined;
   readonly budget: Budget = new Budget();
   entryBytes: number = DEFAULT_ENTRY_BYTES;
   #index = 0;
@@ -62,6 +64,7 @@ export class Harness {
       random: () => this.#random,
       budget: this.budget,
       isAnswered: true,
+      clock: this.clock,
     };
     try {
       return command.run(context, request);

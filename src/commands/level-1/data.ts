@@ -9,7 +9,7 @@ import { parseFieldsLast } from '../hash/hsetex.ts';
 import { rejectsModuleValue, rejectsNewerPayload } from '../keys/dump.ts';
 import { rejectsIdempotence } from '../stream/xadd.ts';
 import type { DeleteRequest } from '../stream/xdelex.ts';
-import { NOT_A_STRING } from '../string/delex.ts';
+import { NOT_A_STRING, rejectsDigest } from '../string/delex.ts';
 import type { RangeRequest } from '../string/get.ts';
 import { rejectsFunctionRestore, rejectsNewerFunctions, rejectsRestore } from './data-restore.ts';
 import type { Override, Overrides } from './override.ts';
@@ -53,6 +53,7 @@ const XDELEX: Override = typed<DeleteRequest>({
 });
 
 const DELEX: Override = {
+  rejectsBeforeLevel5: rejectsDigest,
   run(context, request, current) {
     const reply = current.run(context, request);
     return reply === NOT_A_STRING ? WRONG_TYPE : reply;

@@ -9,7 +9,8 @@ import { digestOf, isMatch, type Match, readMatch } from './match.ts';
 
 interface DeleteRequest {
   readonly key: string;
-  readonly match: Match | undefined;
+  /** A malformed digest is reported only if there is a string to compare it with. */
+  readonly match: Match | ErrorReply | undefined;
 }
 
 export const NOT_A_STRING: ErrorReply = new ErrorReply(
@@ -20,14 +21,21 @@ function parseDelex(args: Args): DeleteRequest | ErrorReply {
   const key = args.string(1);
   if (args.count === 2) return { key, match: undefined };
   if (args.count !== 4) return wrongArity('delex');
-  const match = readMatch(args, 2) ?? SYNTAX_ERROR;
-  return isError(match) ? match : { key, match };
+  const match = readMatch(args, 2);
+  return match === undefined ? SYNTAX_ERROR : { key, match };
+}
+
+/** Below level 5, a malformed digest is refused whatever the key holds. */
+export function rejectsDigest(args: Args): ErrorReply | null {
+  const match = args.count === 4 ? readMatch(args, 2) : undefined;
+  return isError(match) ? match : null;
 }
 
 function runDelex({ db, budget }: RunContext, { key, match }: DeleteRequest): Reply {
   if (match !== undefined) {
     const found = findString(db, key);
     if (isError(found)) return NOT_A_STRING;
+    if (isError(match)) return found === undefined ? 0 : match;
     if (!isMatch(match, found, budget)) return 0;
   }
   return db.delete(key) ? 1 : 0;

@@ -32,6 +32,14 @@ interface HybridPart {
   readonly vector: readonly WireRow[];
   /** For the samples that the merging node draws. */
   readonly seed: number;
+  /** Milliseconds that the group has searched. Older releases do not tell. */
+  readonly time?: number;
+}
+
+/** Returns what tells the milliseconds from now on: 0 in a log entry, whose reply all nodes compute. */
+function stopwatchOf({ clock = () => 0 }: SearchContext): () => number {
+  const start = clock();
+  return () => clock() - start;
 }
 
 interface HybridPlan {
@@ -73,12 +81,14 @@ export class HybridSearch implements IndexRead<HybridPart> {
   }
 
   reply(index: SearchIndex, context: SearchContext): Reply {
+    const elapsed = stopwatchOf(context);
     const planned = this.#plan(index.schema, context.budget);
     const { run, candidates } = this.#search(index, planned, context);
-    return this.#reply(planned, candidates, run);
+    return this.#reply(planned, candidates, run, elapsed);
   }
 
   part(index: SearchIndex, context: SearchContext): HybridPart {
+    const elapsed = stopwatchOf(context);
     const planned = this.#plan(index.schema, context.budget);
     const { run, candidates } = this.#search(index, planned, context);
     const writer = new WireWriter(run.meter);
@@ -88,6 +98,7 @@ export class HybridSearch implements IndexRead<HybridPart> {
       text: send(candidates.text),
       vector: send(candidates.vector),
       seed: run.random.uint32(),
+      time: elapsed(),
     };
   }
 
@@ -96,7 +107,8 @@ export class HybridSearch implements IndexRead<HybridPart> {
       const received = (query: keyof Candidates): Row[] =>
         parts.flatMap((part) => receiveRows(part[query], run.meter));
       const candidates = { text: received('text'), vector: received('vector') };
-      return this.#reply(this.#plan(schema, run.meter.budget), candidates, run);
+      const slowest = (): number => Math.max(...parts.map(({ time = 0 }) => time));
+      return this.#reply(this.#plan(schema, run.meter.budget), candidates, run, slowest);
     });
   }
 
@@ -161,8 +173,7 @@ export class HybridSearch implements IndexRead<HybridPart> {
     return { run, candidates: { text, vector } };
   }
 
-  /** A script must get the same reply on all nodes, so it tells no time. */
-  #reply(planned: HybridPlan, candidates: Candidates, run: Run): Reply {
+  #reply(planned: HybridPlan, candidates: Candidates, run: Run, elapsed: () => number): Reply {
     const fused = fuse(this.#request, candidates, planned, run.meter);
     const pipeline = new Pipeline(planned.plan, run, true);
     const rows = pipeline.whole(pipeline.listed(fused), fused.length);
@@ -172,7 +183,7 @@ export class HybridSearch implements IndexRead<HybridPart> {
       total_results: total,
       results,
       warnings: [],
-      execution_time: new DoubleReply(0),
+      execution_time: new DoubleReply(Math.round(elapsed() * 1e6) / 1e6),
     });
   }
 }

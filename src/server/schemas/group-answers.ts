@@ -167,5 +167,8 @@ export const AGGREGATE_PART: Schema = nullable(
   ),
 );
 export const HYBRID_PART: Schema = nullable(
-  object({ ...INDEX, ...fields(WIRE_ROWS, 'text vector'), seed: COUNT }, OF_QUERIES),
+  object(
+    { ...INDEX, ...fields(WIRE_ROWS, 'text vector'), seed: COUNT },
+    { ...OF_QUERIES, time: NUMBER },
+  ),
 );

@@ -1,5 +1,7 @@
 import t from 'tap';
+import { FIFTH_LEVEL, FOURTH_LEVEL } from '../../../src/base/feature-level.ts';
 import { Harness } from '../harness.ts';
+import { Runner } from '../scripting/runner.ts';
 
 const WRONG_TYPE = {
   error: 'WRONGTYPE Operation against a key holding the wrong kind of value',
@@ -38,6 +40,7 @@ t.test('DELEX compares digests in either case of letters', async (t) => {
   t.equal(h.call('DELEX', 'k', 'IFDNE', 'b6acb9d84a38ff74'), 0);
   t.equal(h.call('DELEX', 'k', 'IFDEQ', 'b6acb9d84a38ff75'), 0);
   t.equal(h.call('DELEX', 'k', 'IFDEQ', 'B6ACB9D84A38FF74'), 1);
+  h.call('SET', 'k', 'v');
   t.same(h.call('DELEX', 'k', 'IFDEQ', 'b6acb9'), BAD_DIGEST);
   t.same(h.call('DELEX', 'k', 'IFDEQ', 'b6acb9d84a38ffxx'), BAD_DIGEST);
 });
@@ -87,4 +90,14 @@ t.test('SET compares long values byte by byte', async (t) => {
   h.call('SET', 'k', long);
   t.equal(h.call('SET', 'k', 'a', 'IFEQ', `${long.slice(1)}y`), null);
   t.equal(h.call('SET', 'k', 'a', 'IFEQ', long), 'OK');
+});
+
+t.test('a malformed digest matters only for a string, from level 5 on', async (t) => {
+  const script = "return redis.pcall('DELEX', 'k', 'IFDEQ', 'digest')";
+  const refusal = { error: /exactly 16 hexadecimal/ };
+  t.match(new Runner(FOURTH_LEVEL).call('EVAL', script, '0'), refusal);
+  const runner = new Runner(FIFTH_LEVEL);
+  t.equal(runner.call('EVAL', script, '0'), 0);
+  runner.call('SET', 'k', 'v');
+  t.match(runner.call('EVAL', script, '0'), refusal);
 });

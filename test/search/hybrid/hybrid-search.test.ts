@@ -20,7 +20,7 @@ function hybrid(metric = 'L2') {
     rows(`${rest} LOAD 1 @__key`)
       .map(([, key]) => key)
       .join('');
-  return { run, reply, rows, keys };
+  return { h, run, reply, rows, keys };
 }
 
 const shown = (score: number): string => String(Number(score.toPrecision(12)));
@@ -37,6 +37,13 @@ t.test('by default, ranks are fused with the constant 60', async (t) => {
     ...['total_results', 4, 'results', results],
     ...['warnings', [], 'execution_time', '0'],
   ]);
+});
+
+t.test('a read tells how long it took', async (t) => {
+  const { h, reply } = hybrid();
+  const times = [10, 12.5];
+  h.clock = () => times.shift() ?? 0;
+  t.same(reply('SEARCH shoes VSIM @v $v').slice(-2), ['execution_time', '2.5']);
 });
 
 t.test('K, RADIUS, FILTER and WINDOW choose what each query contributes', async (t) => {

@@ -69,7 +69,11 @@ t.test('three groups answer as one does', async (t) => {
     'GROUPBY 1 @color REDUCE SUM 1 @__score',
   ]) {
     const words = [...wordsOf(`FT.HYBRID i SEARCH shoes VSIM @vec $v ${rest}`), ...VECTOR];
-    t.same(client.call(...words), h.call(...words), rest);
+    // The last value is the time that it took.
+    const [across, alone] = [client, h].map((one) =>
+      (one.call(...words) as unknown[]).slice(0, -1),
+    );
+    t.same(across, alone, rest);
   }
 });
 

@@ -100,7 +100,10 @@ export async function readValues(node: RealNode, commands: readonly Words[]): Pr
     }
     await client.ok('SELECT', '0');
     for (const words of commands)
-      probes.push({ words, reply: withoutKeptRights(words, await ask(client, ...words)) });
+      probes.push({
+        words,
+        reply: withoutTime(withoutKeptRights(words, await ask(client, ...words))),
+      });
   } finally {
     client.close();
   }
@@ -116,4 +119,9 @@ const KEPT_RIGHTS = /(?<= -@all \+@read \+set -keys) \+ft\.info \+ft\._list( \+f
 function withoutKeptRights(words: Words, reply: unknown): unknown {
   if (words.join(' ') !== 'ACL LIST') return reply;
   return (reply as string[]).map((line) => line.replace(KEPT_RIGHTS, ''));
+}
+
+/** How long an FT.HYBRID took is no stored value. Release 0.4 always said 0. */
+function withoutTime(reply: unknown): unknown {
+  return Array.isArray(reply) && reply.at(-2) === 'execution_time' ? reply.with(-1, '0') : reply;
 }
