@@ -1,3 +1,4 @@
+import { formatDouble } from '../../src/resp/numbers.ts';
 import { sameReply } from './comparison.ts';
 import type { Decoded } from './decode.ts';
 import { isCall, isError, KNOWN_DIFFERENCES, type KnownDifference } from './known-differences.ts';
@@ -16,6 +17,13 @@ function withoutUnusedFields(reply: Decoded): Decoded {
     (texts[i] === 'nacked-count' && texts[i + 1] === '0');
   const kept = items.filter((_, i) => !isLeftOut(i) && !isLeftOut(i - 1));
   return { type, items: kept.map(withoutUnusedFields) };
+}
+
+/** The reply with each long fraction in the fewest digits that give the same double. */
+function shortest(reply: Decoded): Decoded {
+  const { type, text = '', items } = reply;
+  if (items !== undefined) return { type, items: items.map(shortest) };
+  return /^-?\d+\.\d{10,}(e-\d+)?$/.test(text) ? { type, text: formatDouble(Number(text)) } : reply;
 }
 
 const WITH_FIELDS = /^H(P?EXPIRE(AT|TIME)?|P?TTL|PERSIST|GETEX|SETEX|GETDEL)$/i;
@@ -71,6 +79,16 @@ export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
     example: [
       ['XADD', 'x', '1-1', 'a', 'b'],
       ['XINFO', 'STREAM', 'x', 'FULL'],
+    ],
+  },
+  {
+    reason:
+      'Redis 8 prints a few coordinates with more digits than it takes to read back the same.',
+    explains: (words, ours, theirs) =>
+      /^GEO/i.test(words[0] ?? '') && sameReply(words, ours, shortest(theirs)),
+    example: [
+      ['GEOADD', 'g', '97.4721200', '-50.546311', 'm'],
+      ['GEOPOS', 'g', 'm'],
     ],
   },
   {
