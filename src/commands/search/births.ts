@@ -7,6 +7,7 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { storedText } from '../../keyspace/string/stored-text.ts';
 import { withInitialScan } from '../../search/alter.ts';
 import { resolveIndex } from '../../search/catalog.ts';
+import { indexesOf } from '../../search/contents/indexes.ts';
 import { INDEX } from '../../search/item-names.ts';
 import type { DataCommand } from '../command.ts';
 import { searchCommand } from './declare.ts';
@@ -50,7 +51,9 @@ export const indexLife: DataCommand = searchCommand({
   complexity: 'O(1)',
   syntax: 'index',
   read: ([index = '']) => index,
-  run({ keyspace }, index) {
+  run({ keyspace, now }, index) {
+    // Each read of a cursor asks this, and keeps a temporary index alive.
+    indexesOf(keyspace).find(index)?.uses.noteAlone(now);
     const { name, birth, asOf } = lifeOf(keyspace, resolveIndex(keyspace, index) ?? index);
     return [name, birth, asOf];
   },

@@ -14,7 +14,7 @@ import { namedValues } from '../../search/results.ts';
 import type { ContainerCommand, LocalCommand } from '../command.ts';
 import { optionName, optionValue, PREFIX, parameterValue } from './option-names.ts';
 
-const FACTS = { flags: ['admin', 'noscript', 'module'], group: 'search', since: '8.0.0' } as const;
+const FACTS = { flags: ['admin', 'noscript'], group: 'search', since: '8.0.0' } as const;
 
 interface Option {
   readonly name: string;

@@ -42,6 +42,7 @@ t.test('FT.CONFIG has the names and replies of Redis', async (t) => {
   ]);
   t.same(say(client, 'CONFIG GET search-max-search-results'), ['search-max-search-results', '-1']);
   t.same(say(client, 'FT.CONFIG GET NOTHING'), []);
+  t.same(say(client, 'MULTI', 'FT.CONFIG GET TIMEOUT', 'EXEC'), [[['TIMEOUT', '500']]]);
   t.match(Object.fromEntries(say(client, 'FT.CONFIG GET *')), {
     EXTLOAD: null,
     NOGC: 'false',
@@ -119,6 +120,26 @@ t.test('a temporary index lives while it is used, also through a failover', asyn
   t.same([say(client, 'FT._LIST'), say(client, 'KEYS *')], [[], ['e']]);
   t.match(text(say(client, 'FT.ALIASDEL a')), /does not exist/);
   t.equal(new Set(cluster.converge()).size, 1);
+});
+
+t.test('reading a cursor keeps a temporary index, in one group and in several', async (t) => {
+  const [one, three] = [oneGroup(10), threeGroups(11)];
+  for (const [client, cluster] of [
+    [one.connect(), one.cluster],
+    ...[0, 1, 2].map((i) => [three.connect(three.s.leader(i)), three.s.groups[0]]),
+  ]) {
+    say(
+      client,
+      'FT.CREATE i TEMPORARY 2 SCHEMA t TAG',
+      ...[...'abcdefg'].map((key) => `HSET ${key} t x`),
+    );
+    const [, id] = say(client, 'FT.AGGREGATE i * LOAD 1 @t WITHCURSOR COUNT 1');
+    for (let i = 0; i < 5; i++) {
+      pass(cluster, 1500);
+      t.match(say(client, `FT.CURSOR READ i ${id}`), [Array, id]);
+    }
+    t.equal(say(client, 'FT.DROPINDEX i'), 'OK');
+  }
 });
 
 t.test('a large temporary index takes its documents along in batches', async (t) => {
