@@ -7,7 +7,7 @@ import { Import } from '../../redis-files/import.ts';
 import { InputFile } from '../../redis-files/input.ts';
 import { ONE_GROUP } from '../../redis-files/pieces.ts';
 import { printable, quoted } from '../../redis-files/problem.ts';
-import { isError } from '../../resp/reply.ts';
+import { isError, type Reply } from '../../resp/reply.ts';
 import { randomDigits } from '../../world/random-digits.ts';
 import type { Address } from '../../world/world.ts';
 import { addressOption, Client, textOf } from '../connection.ts';
@@ -40,13 +40,23 @@ export const checkCommand: AdminCommand = {
     noWords(options);
     const from = addressOption(options, 'from');
     const login = loginOf(tools, options);
-    const { groups } = await readLayout(login, from, false);
-    const masters = groups.length > 1 ? groups.flatMap(([first]) => first?.address ?? []) : [from];
     const check = new SourceCheck(tools, login);
-    for (const address of masters) await check.server(address);
+    for (const address of await mastersOf(login, from)) await check.server(address);
     return check.finish();
   },
 };
+
+async function info(login: Login, address: Address, section: string): Promise<Reply> {
+  const client = await Client.open(login, address);
+  return client.call(['INFO', section]).finally(() => client.close());
+}
+
+/** Only a cluster is asked for its slots, so a replica's user is enough for any other server. */
+async function mastersOf(login: Login, from: Address): Promise<readonly Address[]> {
+  if (/^cluster_enabled:0/m.test(textOf(await info(login, from, 'cluster')))) return [from];
+  const { groups } = await readLayout(login, from, false);
+  return groups.length > 1 ? groups.flatMap(([first]) => first?.address ?? []) : [from];
+}
 
 class SourceCheck {
   readonly #tools: AdminTools;
@@ -104,8 +114,7 @@ class SourceCheck {
   }
 
   async #readCommands(address: Address): Promise<void> {
-    const client = await Client.open(this.#login, address);
-    const reply = await client.call(['INFO', 'commandstats']).finally(() => client.close());
+    const reply = await info(this.#login, address, 'commandstats');
     if (isError(reply))
       this.#meter.warn(`the commands in use are not checked: ${printable(reply.text)}`);
     const table = wholeTable();

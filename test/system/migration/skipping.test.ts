@@ -50,7 +50,9 @@ t.test('it is followed through a kill to the cut-over', { skip: REDIS_8.skip }, 
     return names.filter((_, i) => /array|vectorset/.test(types[i])).sort();
   };
   await redis.run([['DEBUG', 'POPULATE', '100000']]);
-  t.match(await admin(['check', '--from', redis.address]), {
+  await redis.run([['ACL', 'SETUSER', 'replica', 'on', '>word', '+psync', '+replconf', '+info']]);
+  const login = ['--user', 'replica', '--password', 'word'];
+  t.match(await admin(['check', '--from', redis.address, ...login]), {
     status: 0,
     out: /^100000 keys can move, nothing would be left behind/,
   });
