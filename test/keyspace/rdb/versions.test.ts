@@ -9,9 +9,9 @@ import { BAD_FOOTER } from '../../../src/commands/keys/dump.ts';
 import { wholeTable } from '../../../src/commands/whole-table.ts';
 import { FileProblem } from '../../../src/redis-files/problem.ts';
 import { Args } from '../../../src/resp/args.ts';
-import { SEED } from '../../support/seed.ts';
 import { Dataset, FAR, imported, LIBRARY } from '../../redis-files/fixture.ts';
 import { file, type Item, int64, length, listpack, payload } from '../../redis-files/handmade.ts';
+import { SEED } from '../../support/seed.ts';
 
 const TEMPLATE: Item[] = [242, 7, 2, 'age', 'name'];
 /** The type and the value of one hash in each form. The first four bring their field names. */

@@ -92,13 +92,46 @@ t.test('the list follows what the source does to those keys', async (t) => {
   t.same([listed(), ask(['REPLICAOF', 'NO', 'ONE'])], [[], ['OK']]);
 });
 
+t.test(
+  'a write that proves a listed key to be gone is applied, and so is any deletion',
+  async (t) => {
+    const { ask, write, listed } = skipping();
+    const names = ['a', 'b', 'c', 'd', 'e'];
+    write(
+      ...names.flatMap((name) => [
+        ['ARSET', name, '0', 'x'],
+        ['ARDEL', name, '0'],
+      ]),
+    );
+    write(
+      ['COPY', 'plain', 'a'],
+      ['RENAMENX', 'a', 'b'],
+      ['RPUSH', 'list', 'x'],
+      ['LMOVE', 'list', 'c', 'LEFT', 'LEFT'],
+      ['MSETNX', 'd', '1', 'new', '2'],
+      ['SUNIONSTORE', 'none', 'e'],
+      ...inTransaction(['DEL', 'plain'], ['ARSET', 'array', '0', 'x']),
+    );
+    t.same([ask(['KEYS', '*'])[0].sort(), listed()], [['b', 'c', 'd', 'new'], IN_FILE]);
+  },
+);
+
 const MIXED: [Command[], RegExp][] = [
   [inTransaction(['SET', 'new', 'v'], ['VADD', 'vectors', 'e']), /"vectors" with "new"/],
-  [inTransaction(['ARSET', 'a', '0', 'x'], ['DEL', 'plain']), /"a" with "plain"/],
+  [inTransaction(['ARSET', 'a', '0', 'x'], ['APPEND', 'plain', '!']), /"a" with "plain"/],
   [[['RENAME', 'array', 'plain']], /"array" replaces "plain"/],
   [[['COPY', 'array', 'plain', 'REPLACE']], /"array" replaces "plain"/],
   [[['RENAME', 'plain', 'array']], /rename mixes the skipped key "array" with "plain"/],
   [[['MSET', 'new', 'v', 'array', 'v']], /mset mixes/],
+  [[['SUNIONSTORE', 'array', 'set']], /sunionstore mixes/],
+  [
+    [
+      ['SELECT', '1'],
+      ['BITOP', 'OR', 'out', 'bits'],
+      ['SELECT', '0'],
+    ],
+    /bitop mixes the skipped key "bits"/,
+  ],
   [[['SET', 'array', 'v', 'XX']], /set depends on the skipped key "array"/],
 ];
 for (const [commands, problem] of MIXED) {

@@ -3,6 +3,7 @@ import { EXPECT_ABSENT } from '../../../commands/follow/expect-absent.ts';
 import { type SkipChange, SkippedList, type Skips } from '../../../commands/follow/skipped.ts';
 import type { SourceItem } from '../../../commands/follow/source-stream.ts';
 import { type FollowState, followState, skipsUnsupported } from '../../../commands/follow/state.ts';
+import { keyUses } from '../../../commands/key-positions.ts';
 import { missingTypeWrittenBy } from '../../../commands/missing-types.ts';
 import { type KeyInDb, keysOfCommand } from '../../../commands/slots/keys-of.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
@@ -27,6 +28,7 @@ const REMEDY = 'REPLICAOF host port SKIP-UNSUPPORTED copies everything again';
 const DELETES = /^(del|unlink)$/;
 const CHANGES_DEADLINE = /^(p?expire(at)?|persist)$/;
 const CARRIES_VALUE = /^(rename|renamenx|copy|move)$/;
+const NEEDS_FREE_NAME = /^(renamenx|msetnx|move)$/;
 /** With these options, SET and MSETEX depend on the value that they replace. */
 const NEEDS_OLD_VALUE = /^(xx|keepttl)$/i;
 
@@ -105,23 +107,36 @@ export class SkipFilter {
     if (this.#list.size > 0) this.#followDatabases(name, source, db);
     const keys = keysOfCommand(command, source, db);
     const first = keys.find((key) => this.#typeOf(key) !== undefined);
-    if (first === undefined || DELETES.test(name)) return this.#keep(keys);
+    // The source also deletes an expired key that a transaction has only read, so a deletion mixes nothing.
+    if (DELETES.test(name))
+      return this.#keep(keys.filter((key) => this.#typeOf(key) !== undefined));
+    if (first === undefined) return this.#keep(keys);
     if (CARRIES_VALUE.test(name) && first === keys[0]) return this.#carry(item, keys, db);
+    const isShared = keys.some(
+      (key) => SHARED_COMMANDS.get(this.#typeOf(key) ?? '') === command.group,
+    );
     const other = keys.find((key) => this.#typeOf(key) === undefined);
-    if (other !== undefined) return mixes(`the command ${name}`, first.key, other.key);
-    const isShared = SHARED_COMMANDS.get(this.#typeOf(first) ?? '') === command.group;
+    if (other !== undefined && (isShared || this.#replacesListed(item, keys)))
+      return mixes(`the command ${name}`, first.key, other.key);
     if (isShared || CHANGES_DEADLINE.test(name)) return this.#skip(keys);
     const isSet = name === 'set' || name === 'msetex';
-    if (
-      isSet &&
-      source
-        .strings()
-        .slice(3)
-        .some((word) => NEEDS_OLD_VALUE.test(word))
-    )
+    if (isSet && hasOption(source, NEEDS_OLD_VALUE))
       return halt(`the command ${name} depends on the skipped key ${quoted(first.key)}`);
     // The write has replaced the value, or the source has deleted it with its last element.
     return this.#keep(keys);
+  }
+
+  /** Any other use of a listed key has succeeded at the source, which proves that it was gone. */
+  #replacesListed({ command, source }: Run, keys: readonly KeyInDb[]): boolean {
+    const { name } = command;
+    const replaces =
+      name === 'copy' ? hasOption(source, /^replace$/i) : !NEEDS_FREE_NAME.test(name);
+    const isListed = (i: number): boolean =>
+      keys[i] !== undefined && this.#typeOf(keys[i]) !== undefined;
+    return (
+      replaces &&
+      keyUses(command, source).some(({ spec }, i) => spec.access === 'OW' && isListed(i))
+    );
   }
 
   #followDatabases(name: string, args: Args, db: number): void {
@@ -178,6 +193,13 @@ export class SkipFilter {
     this.#list.apply(change);
     this.#open.changes.push(change);
   }
+}
+
+function hasOption(args: Args, option: RegExp): boolean {
+  return args
+    .strings()
+    .slice(3)
+    .some((word) => option.test(word));
 }
 
 function idOf({ db, key }: KeyInDb): string {
