@@ -36,7 +36,9 @@ export function changesAtLevel4(words: Words): boolean {
 
 /** Whether feature level 5 may run the command otherwise than level 4. */
 export function changesAtLevel5(words: Words): boolean {
-  return /^(json\.(?!m?get).*:-1\]|delex |xinfo stream|xadd .* idmp)/is.test(words.join(' '));
+  return /^(json\.(?!m?get).*:-1\]|delex |geopos |geo.* withcoord|xinfo stream|xadd .* idmp)/is.test(
+    words.join(' '),
+  );
 }
 
 /** Where a command that may block has its timeout; -1: it never blocks. */
