@@ -7,8 +7,9 @@ import type { Run } from '../run.ts';
 import { keepsLastingKeys, levelOf } from '../settings.ts';
 import { finalRead, repeat, someTags } from './pace.ts';
 
-/** Longer than any run, whatever its clocks do. */
-const LIMITS = ['IDMP-DURATION', '86400', 'IDMP-MAXSIZE', '8'];
+/** Longer than any run, unless a clock jumps. */
+const SECONDS = 86_400;
+const LIMITS = ['IDMP-DURATION', `${SECONDS}`, 'IDMP-MAXSIZE', '8'];
 /** A producer also repeats one of its last so many acknowledged messages. */
 const REPEATED = 6;
 
@@ -32,11 +33,17 @@ function newMessage(random: Prng, key: string, producer: string, number: number)
   return { text, words: ['XADD', key, ...option, '*', 'message', text] };
 }
 
+/** Whether the first id had expired by the time in the second. */
+function isExpiredAt(first: string, second: string): boolean {
+  return Number.parseInt(second, 10) - Number.parseInt(first, 10) >= SECONDS * 1000;
+}
+
 async function send(run: Run, connection: Connection, message: Message): Promise<void> {
   const { kind, error, value } = await connection.call(...message.words);
   if (kind !== 'done' || error !== '' || !run.keys.isCurrent(message.words[1])) return;
   if (message.id !== undefined) run.count('repeated messages');
   message.id ??= String(value);
+  if (isExpiredAt(message.id, String(value))) message.id = String(value);
   if (message.id !== String(value))
     run.fail('history', `${shown(message.words)} answers ${value}, and before ${message.id}`);
 }
@@ -47,7 +54,8 @@ async function check(run: Run): Promise<void> {
     const { value } = await finalRead(run, ['XRANGE', key, '-', '+']);
     for (const { text, id } of messages) {
       const found = value.filter(([, [, other]]) => other === text).map(([one]) => one);
-      if (found.length > 1 || (id !== undefined && found[0] !== id))
+      const isDoubled = found.some((one, i) => i > 0 && !isExpiredAt(found[i - 1], one));
+      if (isDoubled || (id !== undefined && !found.includes(id)))
         run.fail('history', `${key} has the message ${text} as [${found}], acknowledged as ${id}`);
     }
   }
