@@ -344,10 +344,10 @@ export interface DataCommand<Request = unknown> extends CommandFacts {
    */
   parse(args: Args): Request | ErrorReply;
   /**
-   * Why a leader keeps this write of a client out of the log at every feature level, although entries of
-   * older levels must still run it. Null: it does not.
+   * Why a leader at this feature level keeps this write of a client out of the log, although it parses: older
+   * entries may still have to run it, or older nodes cannot parse it. Null: it does not.
    */
-  refusal?(request: Request): ErrorReply | null;
+  refusal?(request: Request, level: FeatureLevel): ErrorReply | null;
   /** The keyspace notification for a key that it changes. Absent: its name. Null: `run` sends its own. */
   readonly event?: string | null;
   /**

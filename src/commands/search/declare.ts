@@ -10,7 +10,9 @@ import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 
 /** Both functions may throw a `SearchError`. */
-interface Declaration<Request> extends Omit<DataCommand, 'group' | 'parse' | 'run' | 'blocking'> {
+interface Declaration<Request>
+  extends Omit<DataCommand, 'group' | 'parse' | 'run' | 'blocking' | 'refusal'> {
+  refusal?(request: Request, level: FeatureLevel): ErrorReply | null;
   /** Gets the arguments after the name. */
   read(words: readonly string[]): Request;
   run(context: RunContext, request: Request): Reply;
@@ -81,6 +83,11 @@ export function levelledCommand<Request extends IndexRequest>({
       const request = new ByLevel((level) => read(words, level));
       const { error } = request;
       return error === null ? request : refuse(error.text);
+    },
+    // A node of an earlier release ends at an entry that it cannot parse.
+    refusal(request, level) {
+      const present = request.at(level);
+      return isError(present) ? present : null;
     },
     run(context, request) {
       const present = request.at(context.keyspace.level);

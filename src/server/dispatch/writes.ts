@@ -46,7 +46,9 @@ export class Writes {
   admit(replica: Replica, pending: PendingReply, given: Args): ErrorReply | null {
     const { session, command, request } = pending;
     const { facts, statistics } = this.#host;
-    const ownRefusal = command.kind === 'local' ? null : (command.refusal?.(request) ?? null);
+    const { level } = replica.keyspace;
+    const ownRefusal =
+      command.kind === 'local' ? null : (command.refusal?.(request, level) ?? null);
     if (ownRefusal !== null) return ownRefusal;
     const diskRefusal = logRefusalOf(command, facts) ?? this.#spaceRefusal(replica, pending, given);
     if (diskRefusal !== null) return diskRefusal;

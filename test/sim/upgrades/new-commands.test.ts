@@ -83,3 +83,27 @@ t.test('a node that has yet to replay its log holds a new command', async (t) =>
     ],
   );
 });
+
+t.test(
+  'a write with a later option stays out of the log, where older nodes would end',
+  async (t) => {
+    const { cluster, leader } = scene(4, ['--raft.max-feature-level', '4']);
+    const client = new Listener(cluster, leader);
+    const vector = 'v VECTOR SVS-VAMANA 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2';
+    client.send('FT.CREATE i SCHEMA g TAG');
+    const { keyspace } = leader.server.node.replica;
+    const before = keyspace.index;
+    for (const line of [
+      'FT.CREATE t TEMPORARY 1000 SCHEMA g TAG',
+      'FT.CREATE t FILTER @n>1 SCHEMA g TAG',
+      'FT.CREATE t SKIPINITIALSCAN SCHEMA g TAG',
+      `FT.CREATE t SCHEMA ${vector}`,
+      `FT.ALTER i SCHEMA ADD ${vector}`,
+      'FT.DROPINDEX i _FORCEKEEPDOCS',
+      'XADD s IDMP p 1 * f v',
+    ]) {
+      t.match(client.sendRaw(line), [{ text: String }], line);
+      t.equal(keyspace.index, before, line);
+    }
+  },
+);
