@@ -216,7 +216,9 @@ t.test('HELP has a line for every sub-command of every container', async (t) => 
   const context = new FakeContext();
   for (const command of context.table.list()) {
     if (command.kind !== 'container') continue;
-    if (!command.subcommands.some((sub) => sub.name === `${command.name}|help`)) continue;
+    // FT.CONFIG HELP describes an option.
+    const isHelp = (sub) => sub.name === `${command.name}|help` && sub.arity === 2;
+    if (!command.subcommands.some(isHelp)) continue;
     const text = context.wire(`${command.name} HELP`);
     for (const sub of command.subcommands) {
       const word = sub.name.slice(command.name.length + 1).toUpperCase();

@@ -15,7 +15,8 @@ t.test('strings and deadlines are sent without conditions or relative times', as
     BITOP OR c a b => BITOP OR c a b
     BITOP ONE c a none => SET c 1
     DELEX c IFEQ 1 => DEL c
-    SET c 1 PXAT 5 => DEL c`;
+    SET c 1 PXAT 5 =>
+    SET a 1 PXAT 5 => DEL a`;
   t.equal(replayed(script), script);
 });
 

@@ -38,6 +38,7 @@ export const EXPECTED: Readonly<Record<string, string>> = {
   'setnx deprecated_since': DEPRECATED_LATER,
   'setnx doc_flags': DEPRECATED_LATER,
   'wait group': 'its categories are those of connections',
+  'wait categories': 'Later versions count it as blocking.',
   'zrank arity': `${SINCE_7_2}, which has the option WITHSCORE`,
   'zrevrank arity': `${SINCE_7_2}, which has the option WITHSCORE`,
 };

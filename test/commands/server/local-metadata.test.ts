@@ -62,7 +62,10 @@ t.test(
       const takesMore = /^(replica|slave)of$/.test(command.name);
       t.equal(command.arity, takesMore ? -facts.arity : facts.arity, `${command.name}: arity`);
       t.same([...command.flags].sort(), [...facts.flags, ...more].sort(), `${command.name}: flags`);
-      t.same([...aclCategories(command)].sort(), facts.categories, `${command.name}: categories`);
+      // Redis 7.0 lacks this category of WAIT, which later versions have.
+      const categories =
+        command.name === 'wait' ? ['blocking', ...facts.categories] : facts.categories;
+      t.same([...aclCategories(command)].sort(), categories, `${command.name}: categories`);
     }
     t.ok(compared > 40);
   },
