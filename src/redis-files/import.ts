@@ -1,4 +1,5 @@
 import { type FeatureLevel, FOURTH_LEVEL } from '../base/feature-level.ts';
+import { SkippedList } from '../commands/follow/skipped.ts';
 import { PieceLoader } from '../commands/load/piece.ts';
 import type { Renames } from '../commands/policy/renames.ts';
 import { INDEX } from '../commands/search/catalog.ts';
@@ -13,6 +14,7 @@ import { Replay } from './replay.ts';
 import { NO_TIME, Scratch } from './scratch.ts';
 import { ScratchSource } from './scratch-source.ts';
 import { FileCatalog } from './search/file-catalog.ts';
+import { SkipFilter } from './skip-filter.ts';
 import { Window } from './window.ts';
 
 export interface ImportSetup extends Leniency, Target {
@@ -38,6 +40,7 @@ export interface Span {
 /** Work in steps of a few milliseconds. Each tells how far it is, from 0 to 1. */
 export type Steps<Result> = Generator<number, Result>;
 
+const AFTER_MIXING = 'Run BGREWRITEAOF on the server and import the new files, or use an RDB file';
 const GZIP = '\x1f\x8b';
 /** An RDB file ends with this byte and its checksum. */
 const RDB_END_MARK = '\xff';
@@ -208,14 +211,16 @@ export class Import {
     const { until = Number.POSITIVE_INFINITY, renames } = this.#setup;
     const scratch = new Scratch(databases, scripts);
     this.#replayed = scratch;
+    const skipped = SkippedList.empty(scratch.keyspace);
+    const filter = skipsUnsupported ? new SkipFilter(skipped, AFTER_MIXING) : undefined;
     let before = 0;
     for (const file of this.#files) {
       const hasBase = file === this.#files[0] && isRdb(file);
-      const window = hasBase ? yield* this.#loadBase(file, scratch) : commandsOf(file);
+      const window = hasBase ? yield* this.#loadBase(file, scratch, skipped) : commandsOf(file);
       const mayBeTorn = dropsTornTail && file === this.#last;
       const setup = { file: file.path, mayBeTorn, skipsUnsupported, warn, now, until, renames };
       const isFromBalsa = this.#isFromBalsa;
-      const replay = new Replay(window, scratch, { ...setup, isFromBalsa }, this.#catalog);
+      const replay = new Replay(window, scratch, { ...setup, isFromBalsa, filter }, this.#catalog);
       while (replay.step()) yield (before + window.offset) / this.bytes;
       this.span.first ??= replay.firstTime;
       this.span.last = replay.time ?? this.span.last;
@@ -227,8 +232,11 @@ export class Import {
   }
 
   /** Returns the window behind the RDB data. */
-  *#loadBase(file: InputFile, scratch: Scratch): Steps<Window> {
-    const reader = new RdbReader(file.source(), this.#quiet);
+  *#loadBase(file: InputFile, scratch: Scratch, skipped: SkippedList): Steps<Window> {
+    const reader = new RdbReader(file.source(), {
+      ...this.#quiet,
+      onSkip: (one) => skipped.apply({ kind: 'add', ...one }),
+    });
     for (const piece of piecesOf(reader, ONE_GROUP)) {
       scratch.begin(0, NO_TIME);
       const problem = new PieceLoader(scratch, scratch.table, piece).load();

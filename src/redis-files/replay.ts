@@ -2,7 +2,8 @@ import { FOURTH_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
 import { asUnixMs } from '../base/ids.ts';
 import { refusalOf } from '../budget/budget.ts';
 import { arityError } from '../commands/command-table.ts';
-import { resolveForSource } from '../commands/follow/source-stream.ts';
+import { isExpectAbsent } from '../commands/follow/expect-absent.ts';
+import { readSourceItem, resolveForSource } from '../commands/follow/source-stream.ts';
 import {
   deliveryTime,
   hasFailed,
@@ -12,11 +13,12 @@ import {
 import type { Renames } from '../commands/policy/renames.ts';
 import { isAboutIndexes } from '../commands/search/replication/changes.ts';
 import { demand } from '../keyspace/rdb/malformed.ts';
-import type { Args } from '../resp/args.ts';
+import { Args } from '../resp/args.ts';
 import { type ErrorReply, isError, OK } from '../resp/reply.ts';
 import { AofReader } from './aof-reader.ts';
 import { noSuchDatabase } from './check.ts';
 import {
+  FileProblem,
   type Leniency,
   located,
   type Place,
@@ -27,6 +29,7 @@ import {
 } from './problem.ts';
 import { NO_TIME, type Scratch } from './scratch.ts';
 import { FileCatalog } from './search/file-catalog.ts';
+import type { SkipFilter } from './skip-filter.ts';
 import { Truncated, type Window } from './window.ts';
 
 /** Bytes of commands between two pauses. */
@@ -44,6 +47,8 @@ export interface ReplaySetup extends Leniency {
   readonly until: number;
   /** A balsa has run these commands, so its JSON paths mean what they meant there, also at older levels. */
   readonly isFromBalsa?: boolean;
+  /** Knows the keys that were skipped so far, if any may be. */
+  readonly filter?: SkipFilter | undefined;
 }
 
 interface Queued {
@@ -125,9 +130,33 @@ export class Replay {
     } else if (args.is(0, 'EXEC')) {
       demand(multi !== null, 'EXEC without MULTI');
       this.#multi = null;
-      for (const one of multi.queued) this.#run(one.args, one.offset);
+      for (const one of multi.queued) this.#runOrSkip(one.args, one.offset);
     } else if (multi !== null) multi.queued.push({ args: args.copy(), offset });
-    else this.#run(args, offset);
+    else this.#runOrSkip(args, offset);
+  }
+
+  /** Only the final dataset counts, so a transaction may be skipped in part. */
+  #runOrSkip(args: Args, offset: number): void {
+    const { filter } = this.#setup;
+    const isJudged = filter !== undefined && !isAboutIndexes(args);
+    const verdict = isJudged
+      ? filter.judge(args, readSourceItem(this.#scratch.table, args), this.#db)
+      : undefined;
+    filter?.complete();
+    const changes = filter?.take()?.changes ?? [];
+    if (verdict?.kind === 'halt')
+      throw new FileProblem(`${placeText(this.#place(offset))}: ${verdict.why}`);
+    if (verdict?.kind !== 'skip') {
+      this.#run(args, offset);
+      return;
+    }
+    for (const words of verdict.instead) this.#run(Args.of(words), offset);
+    const key = changes.find((change) => change.kind === 'add')?.name ?? args.string(1);
+    unsupported(
+      this.#setup,
+      { ...this.#place(offset), key },
+      `the command ${quoted(args.string(0))}`,
+    );
   }
 
   #run(given: Args, offset: number): void {
@@ -168,6 +197,8 @@ export class Replay {
       if (reply === OK && (name === 'flushall' || (name === 'flushdb' && this.#db === 0)))
         this.#catalog.takeFlush();
       if (!hasFailed(reply)) return;
+      if (isExpectAbsent(args))
+        throw new FileProblem(`${placeText(this.#place(offset))}: ${args.string(2)}`);
       // Redis before 7.0 logged a script also if it failed after a write.
       if (command.runsOthers !== true) this.#refuse(args, offset, reply);
       else this.#setup.warn(`${placeText(this.#place(offset))}: a script failed: ${shown(reply)}`);

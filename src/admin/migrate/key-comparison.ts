@@ -52,7 +52,7 @@ export class KeyComparison {
       return `missing on ${this.#b.name}: ${LACKS_TYPE} ${printable(type)}`;
     if (type === 'none' || other === 'none')
       return `missing on ${type === 'none' ? this.#a.name : this.#b.name}`;
-    if (type !== other) return `a ${type} and a ${other}`;
+    if (type !== other) return `${withArticle(type)} and ${withArticle(other)}`;
     const [value, deadline] = await Promise.all([this.#value(type), this.#deadline()]);
     return value ?? deadline;
   }
@@ -237,6 +237,10 @@ export class KeyComparison {
       from = textOf(listOf(a.at(-1))[0]);
     }
   }
+}
+
+function withArticle(type: string): string {
+  return `${/^[aeiou]/.test(type) ? 'an' : 'a'} ${type}`;
 }
 
 /** These fields of each item. */

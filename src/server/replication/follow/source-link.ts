@@ -12,6 +12,7 @@ import {
   skipsUnsupported,
   sourceName,
 } from '../../../commands/follow/state.ts';
+import { skippedAt } from '../../../redis-files/skip-filter.ts';
 import {
   refusesLogin,
   SourceError,
@@ -42,7 +43,6 @@ import {
   refuseCycle,
   wantedScope,
 } from './scope.ts';
-import { skippedAt } from './skip-filter.ts';
 import { membersStep, silenceLimit, standIns } from './stand-ins.ts';
 import { OwnLog } from './step-sink.ts';
 import { StreamCutter } from './stream-cutter.ts';

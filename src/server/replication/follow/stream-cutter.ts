@@ -9,14 +9,16 @@ import { isAboutIndexes, refusalOfChange } from '../../../commands/search/replic
 import { reachesForeignKey } from '../../../commands/slots/slot-of.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { printable, quoted } from '../../../redis-files/problem.ts';
+import { SkipFilter } from '../../../redis-files/skip-filter.ts';
 import { cutIn, timeIn } from '../../../redis-files/source-protocol.ts';
 import { Args } from '../../../resp/args.ts';
 import { encodeArgs, encodeCommand } from '../../../resp/command-encoder.ts';
 import { CommandParser } from '../../../resp/command-parser.ts';
 import { DEFAULT_PARSER_LIMITS } from '../../../resp/parser-limits.ts';
 import { type ErrorReply, isError } from '../../../resp/reply.ts';
-import { SkipFilter } from './skip-filter.ts';
 
+const AFTER_MIXING =
+  'Avoid that at the source; REPLICAOF host port SKIP-UNSUPPORTED copies everything again';
 const MARK: SourceItem = { kind: 'mark' };
 
 /** A transaction is one entry, which must fit a frame between nodes. */
@@ -97,7 +99,7 @@ export class StreamCutter {
     this.#settings = settings;
     this.#keyspace = keyspace;
     this.#seen = seen;
-    this.#filter = skipped && new SkipFilter(skipped);
+    this.#filter = skipped && new SkipFilter(skipped, AFTER_MIXING);
     this.#db = db;
     this.#from = offset;
     this.#to = offset;

@@ -1,17 +1,17 @@
-import type { CommandGroup } from '../../../commands/command.ts';
-import { EXPECT_ABSENT } from '../../../commands/follow/expect-absent.ts';
-import { type SkipChange, SkippedList, type Skips } from '../../../commands/follow/skipped.ts';
-import type { SourceItem } from '../../../commands/follow/source-stream.ts';
-import { type FollowState, followState, skipsUnsupported } from '../../../commands/follow/state.ts';
-import { keyUses } from '../../../commands/key-positions.ts';
-import { missingTypeWrittenBy } from '../../../commands/missing-types.ts';
-import { type KeyInDb, keysOfCommand } from '../../../commands/slots/keys-of.ts';
-import type { Keyspace } from '../../../keyspace/keyspace.ts';
-import { quoted } from '../../../redis-files/problem.ts';
-import { SourceError } from '../../../redis-files/source-protocol.ts';
-import type { Args } from '../../../resp/args.ts';
-import { type ErrorReply, isError } from '../../../resp/reply.ts';
+import type { CommandGroup } from '../commands/command.ts';
+import { EXPECT_ABSENT } from '../commands/follow/expect-absent.ts';
+import { type SkipChange, SkippedList, type Skips } from '../commands/follow/skipped.ts';
+import type { SourceItem } from '../commands/follow/source-stream.ts';
+import { type FollowState, followState, skipsUnsupported } from '../commands/follow/state.ts';
+import { keyUses } from '../commands/key-positions.ts';
+import { missingTypeWrittenBy } from '../commands/missing-types.ts';
+import { type KeyInDb, keysOfCommand } from '../commands/slots/keys-of.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import type { Args } from '../resp/args.ts';
+import { type ErrorReply, isError } from '../resp/reply.ts';
+import { quoted } from './problem.ts';
 import { judgeIndexCommand } from './skipped-indexes.ts';
+import { SourceError } from './source-protocol.ts';
 
 /** What becomes of one command of the source. */
 export type Verdict =
@@ -23,7 +23,6 @@ export type Verdict =
 type Run = SourceItem & { readonly kind: 'run' };
 
 const KEEP: Verdict = { kind: 'keep' };
-const REMEDY = 'REPLICAOF host port SKIP-UNSUPPORTED copies everything again';
 
 const DELETES = /^(del|unlink)$/;
 const CHANGES_DEADLINE = /^(p?expire(at)?|persist)$/;
@@ -48,21 +47,24 @@ export function skippedAt(keyspace: Keyspace, state: FollowState): SkippedList |
 }
 
 /**
- * Takes the writes on keys of missing types out of a source's stream, and keeps the list of those keys.
- * A write that would have to be skipped only in part halts following. So every key of the copy has the
+ * Takes the writes on keys of missing types out of a source's commands, and keeps the list of those keys.
+ * A write that would have to be skipped only in part halts the migration. So every key of the copy has the
  * value that it has at the source, and every other key of the source is on the list.
  */
 export class SkipFilter {
   /** As of the last command that was judged, which is ahead of the dataset's list. */
   readonly #list: SkippedList;
+  readonly #remedy: string;
   #ready = { writes: 0, changes: [] as SkipChange[] };
   /** Of the command or transaction that is not complete. */
   #open = { writes: 0, changes: [] as SkipChange[] };
   readonly #skippedKeys: Map<string, string> = new Map();
   readonly #writtenKeys: Map<string, string> = new Map();
 
-  constructor(list: SkippedList) {
+  /** `remedy` ends the text of a halt. */
+  constructor(list: SkippedList, remedy: string) {
     this.#list = list;
+    this.#remedy = remedy;
   }
 
   /** `item` is what `args` parse to, and `db` is the selected database. */
@@ -117,11 +119,11 @@ export class SkipFilter {
     );
     const other = keys.find((key) => this.#typeOf(key) === undefined);
     if (other !== undefined && (isShared || this.#replacesListed(item, keys)))
-      return mixes(`the command ${name}`, first.key, other.key);
+      return this.#mixes(`the command ${name}`, first.key, other.key);
     if (isShared || CHANGES_DEADLINE.test(name)) return this.#skip(keys);
     const isSet = name === 'set' || name === 'msetex';
     if (isSet && hasOption(source, NEEDS_OLD_VALUE))
-      return halt(`the command ${name} depends on the skipped key ${quoted(first.key)}`);
+      return this.#halt(`the command ${name} depends on the skipped key ${quoted(first.key)}`);
     // The write has replaced the value, or the source has deleted it with its last element.
     return this.#keep(keys);
   }
@@ -152,7 +154,7 @@ export class SkipFilter {
     const type = this.#typeOf(from) ?? '';
     if (command.name !== 'copy') this.#change({ kind: 'remove', db, name: from.key });
     this.#add(to, type);
-    const problem = `the skipped key ${quoted(from.key)} replaces ${quoted(to.key)}. ${REMEDY}`;
+    const problem = `the skipped key ${quoted(from.key)} replaces ${quoted(to.key)}. ${this.#remedy}`;
     const check = [EXPECT_ABSENT, to.key, problem];
     const select = (index: number): string[] => ['SELECT', String(index)];
     return this.#skip(keys, to.db === db ? [check] : [select(to.db), check, select(db)]);
@@ -162,7 +164,7 @@ export class SkipFilter {
     const [skipped] = this.#skippedKeys.values();
     if (skipped === undefined) return KEEP;
     for (const [id, key] of this.#writtenKeys)
-      if (!this.#skippedKeys.has(id)) return mixes('a transaction or script', skipped, key);
+      if (!this.#skippedKeys.has(id)) return this.#mixes('a transaction or script', skipped, key);
     return KEEP;
   }
 
@@ -179,6 +181,14 @@ export class SkipFilter {
     this.#open.writes++;
     for (const one of keys) this.#skippedKeys.set(idOf(one), one.key);
     return { kind: 'skip', instead };
+  }
+
+  #mixes(what: string, skipped: string, other: string): Verdict {
+    return this.#halt(`${what} mixes the skipped key ${quoted(skipped)} with ${quoted(other)}`);
+  }
+
+  #halt(why: string): Verdict {
+    return { kind: 'halt', why: `${why}. ${this.#remedy}` };
   }
 
   #typeOf({ db, key }: KeyInDb): string | undefined {
@@ -204,12 +214,4 @@ function hasOption(args: Args, option: RegExp): boolean {
 
 function idOf({ db, key }: KeyInDb): string {
   return `${db} ${key}`;
-}
-
-function mixes(what: string, skipped: string, other: string): Verdict {
-  return halt(`${what} mixes the skipped key ${quoted(skipped)} with ${quoted(other)}`);
-}
-
-function halt(why: string): Verdict {
-  return { kind: 'halt', why: `${why}. Avoid that at the source; ${REMEDY}` };
 }

@@ -1,9 +1,9 @@
 /** What SKIP-UNSUPPORTED makes of a source's command about search indexes. */
 
-import { INDEXES, type SkipChange } from '../../../commands/follow/skipped.ts';
-import { verbOf } from '../../../commands/search/replication/changes.ts';
-import { noteIn } from '../../../commands/search/replication/notes.ts';
-import type { Args } from '../../../resp/args.ts';
+import { INDEXES, type SkipChange } from '../commands/follow/skipped.ts';
+import { verbOf } from '../commands/search/replication/changes.ts';
+import { noteIn } from '../commands/search/replication/notes.ts';
+import type { Args } from '../resp/args.ts';
 
 export interface IndexVerdict {
   readonly change: SkipChange;
