@@ -17,7 +17,7 @@ const MAX_KEYS_AT_ONCE = 2000;
 export interface IndexUse {
   readonly command: string;
   readonly index: string;
-  /** It deletes the documents. */
+  /** It deletes the documents, or has them deleted later. */
   readonly writes?: boolean;
 }
 

@@ -105,7 +105,11 @@ export const ftCreate: DataCommand = levelledCommand<{
   run(context, { index, schema, definition }) {
     if (context.db.index !== 0) refuse('Cannot create index on db != 0');
     requireStrictPaths(schema, context.keyspace.level);
-    requireRights(context, { command: 'ft.create', index }, schema);
+    requireRights(
+      context,
+      { command: 'ft.create', index, writes: schema.lifetime !== null },
+      schema,
+    );
     if (resolveIndex(context.keyspace, index) !== undefined) refuse(INDEX_EXISTS);
     requireRoomForFields(context, index, schema);
     return define(context, INDEX, index, definition);
@@ -129,7 +133,9 @@ export const ftAlter: DataCommand = levelledCommand<{ index: string; fields: rea
   }),
   run(context, { index, fields }) {
     const { keyspace } = context;
-    const name = permittedName(context, { command: 'ft.alter', index });
+    // It ends SKIPINITIALSCAN, so a temporary index may delete more keys afterwards.
+    const writes = isTemporary(keyspace, index);
+    const name = permittedName(context, { command: 'ft.alter', index, writes });
     const { definition } = indexesOf(keyspace).find(name) ?? refuse(UNKNOWN_INDEX);
     const altered = withFields(definition, fields);
     const added = readSchema(['ON', altered.schema.on, 'SCHEMA', ...fields]);

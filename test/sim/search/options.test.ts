@@ -142,6 +142,33 @@ t.test('reading a cursor keeps a temporary index, in one group and in several', 
   }
 });
 
+t.test('only a user who may write its keys gets a temporary index', async (t) => {
+  const create = 'FT.CREATE j PREFIX 1 d: TEMPORARY 1 SCHEMA t TAG';
+  for (const { connect } of [oneGroup(12), threeGroups(13)]) {
+    const [admin, reader, writer] = [connect(), connect(), connect()];
+    say(
+      admin,
+      'ACL SETUSER r on nopass +@all %R~* ~mine',
+      'ACL SETUSER w on nopass +@all ~d:*',
+      'FT.CREATE i PREFIX 1 d: SKIPINITIALSCAN TEMPORARY 99 SCHEMA t TAG',
+      'FT.ALIASADD a i',
+    );
+    say(reader, 'AUTH r x');
+    for (const line of [create, 'FT.ALTER i SCHEMA ADD u TAG', 'FT.ALTER a SCHEMA ADD u TAG'])
+      for (const reply of [
+        say(reader, line),
+        exec(reader, words(line)),
+        exec(reader, words('SET mine 1'), words('GET b'), words(line)),
+        reader.call('EVAL', 'return redis.call(unpack(ARGV))', 0, ...words(line)),
+      ])
+        t.match(text(reply), /NOPERM/, line);
+    t.same(say(admin, 'FT._LIST'), ['i']);
+    t.equal(say(reader, 'FT.CREATE lasting SCHEMA t TAG'), 'OK');
+    t.equal(say(writer, 'AUTH w x', create), 'OK');
+    t.equal(say(writer, 'FT.ALTER i SCHEMA ADD u TAG'), 'OK');
+  }
+});
+
 t.test('a large temporary index takes its documents along in batches', async (t) => {
   const { cluster, connect } = oneGroup(6);
   const client = connect();
