@@ -8,6 +8,7 @@ import { outcomeCommand } from './cross-group/outcome.ts';
 import { partCommands } from './cross-group/part.ts';
 import { prefixSize } from './cross-group/prefix-size.ts';
 import { mergeDefinitions } from './definitions/merge.ts';
+import { olderGroups } from './definitions/older-groups.ts';
 import { externalEntries } from './external/entries.ts';
 import { feedEntry } from './feed/feed-entry.ts';
 import { followEntry } from './follow/follow-entry.ts';
@@ -66,6 +67,7 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
     dropBatch,
     expireIndex,
     mergeDefinitions,
+    olderGroups,
     ...externalEntries,
     ...migrateSteps,
     ...loadCommands(table),

@@ -20,6 +20,7 @@ import type { DataCommand, LocalCommand, Stopwatch } from '../commands/command.t
 import type { CommandTable } from '../commands/command-table.ts';
 import { SLOT_LOCKED } from '../commands/cross-group/scope.ts';
 import { notRun } from '../commands/cross-group/verdict.ts';
+import { suspectOlderGroups } from '../commands/definitions/older-groups.ts';
 import { beginEntry } from '../commands/entry-budget.ts';
 import { DATABASE_OUT_OF_RANGE } from '../commands/errors.ts';
 import { refusalInOpenSlot } from '../commands/external/open-slots.ts';
@@ -334,6 +335,7 @@ export class Applier {
       this.#feed.renew(unpackNonce(body));
       sendEarlierIndexes(this.#keyspace, before);
       keepRights(this.#keyspace, before, this.#table);
+      suspectOlderGroups(this.#keyspace, before);
     } else if (kind === ENTRY_UNBLOCK) {
       const { id, how } = unpackUnblock(body);
       this.#waits.unblock(id, how);

@@ -18,6 +18,7 @@ import { Stream } from '../../keyspace/stream/stream.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type Call, type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { mayHaveOlderGroups } from '../definitions/older-groups.ts';
 import { NO_SUCH_KEY } from '../errors.ts';
 import { readId } from '../stream/ids.ts';
 import { findStream, noteGroupChange } from '../stream/lookup.ts';
@@ -128,6 +129,7 @@ function readNote(text: string): Note | ErrorReply {
 type NoteRequest = Note & { readonly key: string };
 
 function runNote(context: RunContext, { key, facts, forget, remember }: NoteRequest): Reply {
+  if (mayHaveOlderGroups(context.keyspace)) return 0;
   const stream = findStream(context.db, key) ?? NO_SUCH_KEY;
   if (isError(stream)) return stream;
   const producers = stream.useProducers(facts);

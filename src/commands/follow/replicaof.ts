@@ -3,6 +3,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import type { LocalCommand, LocalContext } from '../command.ts';
+import { sharedLevel } from '../definitions/older-groups.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { DEFERRED, type Deferred, Postponed } from '../local.ts';
 import { ALREADY, followArgs } from './follow-entry.ts';
@@ -25,7 +26,7 @@ const NEEDS_LEVEL_2 = new ErrorReply(
 );
 
 const SKIPPING_NEEDS_LEVEL_5 = new ErrorReply(
-  'ERR SKIP-UNSUPPORTED needs feature level 5. Upgrade all nodes, and check raft.max-feature-level',
+  'ERR SKIP-UNSUPPORTED needs feature level 5 in all groups. Upgrade all nodes, and check raft.max-feature-level',
 );
 
 function parseSource(args: Args): NewSource | ErrorReply {
@@ -41,7 +42,7 @@ function parseSource(args: Args): NewSource | ErrorReply {
 }
 
 function levelRefusal({ node }: LocalContext, source: NewSource): ErrorReply | null {
-  const level = node.keyspace?.level ?? FIFTH_LEVEL;
+  const level = node.keyspace === null ? FIFTH_LEVEL : sharedLevel(node.keyspace);
   if (source?.skips === true && level < FIFTH_LEVEL)
     return node.admin.levelError(SKIPPING_NEEDS_LEVEL_5);
   return level === FIRST_LEVEL ? node.admin.levelError(NEEDS_LEVEL_2) : null;

@@ -18,6 +18,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { deadlineOf, readNumber, type Ttl } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { sharedLevel } from '../definitions/older-groups.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { results } from '../feed/key-effects.ts';
 import { limitsOf } from '../limits/stored.ts';
@@ -200,7 +201,7 @@ function runRestore(context: RunContext, request: RestoreRequest): Reply {
     hash: db.hash,
     now,
     limits: limitsOf(context.keyspace),
-    level: context.keyspace.level,
+    level: sharedLevel(context.keyspace),
     costs: context.budget,
   });
   if (built.kind === 'malformed') return badValue(context, value, built.problem);

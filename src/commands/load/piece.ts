@@ -31,6 +31,7 @@ import { RawString } from '../../keyspace/string/raw-string.ts';
 import type { Value } from '../../keyspace/value.ts';
 import { isError } from '../../resp/reply.ts';
 import type { CommandLookup, RunContext } from '../command.ts';
+import { sharedLevel } from '../definitions/older-groups.ts';
 import { limitsOf } from '../limits/stored.ts';
 import type { LoadRequest } from '../scripting/function.ts';
 import { stageIndex } from '../search/replication/from-source.ts';
@@ -83,7 +84,7 @@ export class PieceLoader {
       hash: keyspace.hash,
       now,
       limits: limitsOf(keyspace),
-      level: keyspace.level,
+      level: sharedLevel(keyspace),
     };
     this.#version = version;
     const allowance = new Allowance((more) => {

@@ -11,6 +11,7 @@ import { definedAt } from '../../search/unscanned.ts';
 import { unknownArgument, Words } from '../../search/words.ts';
 import { storedText } from '../acl/stored-users.ts';
 import type { DataCommand, RunContext } from '../command.ts';
+import { olderGroupsRefusal } from '../definitions/older-groups.ts';
 import { results } from '../feed/key-effects.ts';
 import {
   currentIndex,
@@ -25,6 +26,7 @@ import {
   changeItem,
   checkName,
   INDEX,
+  isSearchItem,
   namesOf,
   resolveIndex,
 } from './catalog.ts';
@@ -41,6 +43,8 @@ function define(
 ): Reply {
   budget.spendSteps(CHANGE_STEPS);
   checkName(name, namesOf(keyspace, kind), kind);
+  const refusal = olderGroupsRefusal(keyspace, 'an option of this index');
+  if (refusal !== null && !isSearchItem(kind + name, text, FOURTH_LEVEL)) return refusal;
   changeItem(keyspace, kind + name, text);
   return OK;
 }

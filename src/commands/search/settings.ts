@@ -7,6 +7,7 @@ import {
   type SearchLimits,
 } from '../../keyspace/limits.ts';
 import type { IndexRead } from '../../search/index-read.ts';
+import { mayHaveOlderGroups } from '../definitions/older-groups.ts';
 import { limitsOf } from '../limits/stored.ts';
 
 /** Those that the log would hold for these settings. */
@@ -17,9 +18,14 @@ function loggedForm(settings: SearchLimits): SearchLimits {
   return limits;
 }
 
+/** An older group has the defaults, and all must agree. */
+function settingsInForce(keyspace: Keyspace): SearchLimits {
+  return mayHaveOlderGroups(keyspace) ? DEFAULT_SEARCH_LIMITS : limitsOf(keyspace);
+}
+
 /** The settings in force, as a group's part tells of them. Undefined: the defaults. */
 export function ownSettings(keyspace: Keyspace): SearchLimits | undefined {
-  const limits = limitsOf(keyspace);
+  const limits = settingsInForce(keyspace);
   return areSameSearchLimits(limits, DEFAULT_SEARCH_LIMITS) ? undefined : loggedForm(limits);
 }
 
@@ -31,5 +37,5 @@ export function differsFromLog(settings: SearchLimits, keyspace: Keyspace): bool
 }
 
 export function configure(read: Pick<IndexRead, 'configure'>, keyspace: Keyspace): void {
-  if (keyspace.level >= FIFTH_LEVEL) read.configure?.(limitsOf(keyspace));
+  if (keyspace.level >= FIFTH_LEVEL) read.configure?.(settingsInForce(keyspace));
 }

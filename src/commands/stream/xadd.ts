@@ -16,6 +16,7 @@ import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { scopeOf } from '../cross-group/scope.ts';
+import { olderGroupsRefusal } from '../definitions/older-groups.ts';
 import { wrongArity } from '../errors.ts';
 import { addOrTrim } from '../feed/stream-effects.ts';
 import { withoutIdleLimit } from '../load/source-command.ts';
@@ -177,6 +178,8 @@ function readFields(args: Args, first: number): StreamFields | ErrorReply {
 function runAdd(context: RunContext, request: AddRequest): Reply {
   const { db, keyspace } = context;
   const { key, trim, references, origin } = request;
+  const refusal = origin === undefined ? null : olderGroupsRefusal(keyspace, 'XADD IDMP');
+  if (refusal !== null) return refusal;
   const found = findStream(db, key);
   if (isError(found)) return found;
   if (found === undefined && !request.mayCreate) return null;

@@ -5,6 +5,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { olderGroupsRefusal } from '../definitions/older-groups.ts';
 import { NO_SUCH_KEY, SYNTAX_ERROR } from '../errors.ts';
 import { allProducers } from '../feed/producer-notes.ts';
 import { producerFactsOf } from './idempotence.ts';
@@ -40,6 +41,8 @@ function readLimits(args: Args): Partial<ProducerLimits> | ErrorReply {
 }
 
 function runConfig(context: RunContext, { key, limits }: ConfigRequest): Reply {
+  const refusal = olderGroupsRefusal(context.keyspace, 'XCFGSET');
+  if (refusal !== null) return refusal;
   const stream = findStream(context.db, key) ?? NO_SUCH_KEY;
   if (isError(stream)) return stream;
   if (isError(limits)) return limits;

@@ -4,6 +4,7 @@ import type { Receipt } from '../../keyspace/stream/producers.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { olderGroupsRefusal } from '../definitions/older-groups.ts';
 import { NO_SUCH_KEY } from '../errors.ts';
 import { changedProducers } from '../feed/producer-notes.ts';
 import { remember, TOO_MANY_PRODUCERS } from './idempotence.ts';
@@ -30,6 +31,8 @@ function parseRecord(args: Args): RecordRequest | ErrorReply {
 }
 
 function runRecord(context: RunContext, { key, receipt }: RecordRequest): Reply {
+  const refusal = olderGroupsRefusal(context.keyspace, 'XIDMPRECORD');
+  if (refusal !== null) return refusal;
   const stream = findStream(context.db, key) ?? NO_SUCH_KEY;
   if (isError(stream)) return stream;
   const { producer, message, id } = receipt;

@@ -1,4 +1,5 @@
 /** Definitions that enter a keyspace from a followed server or a file. All of this needs level 4. */
+
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { demand } from '../../../keyspace/rdb/malformed.ts';
@@ -7,6 +8,7 @@ import { withInitialScan } from '../../../search/alter.ts';
 import { replying } from '../../../search/errors.ts';
 import { keepText, storedText } from '../../acl/stored-users.ts';
 import { type DataCommand, dataCommand } from '../../command.ts';
+import { sharedLevel } from '../../definitions/older-groups.ts';
 import { namesWith } from '../../definitions/stamps.ts';
 import {
   CHANGE_STEPS,
@@ -94,7 +96,7 @@ export const sourceDefinition: DataCommand = dataCommand<{
     };
     return replying(() => {
       if (isCopied) checkDatabase(change, db.index);
-      checkLevel(change, keyspace.level);
+      checkLevel(change, sharedLevel(keyspace));
       applyChange(catalog, change);
       return OK;
     });
@@ -113,7 +115,10 @@ export function adoptCopiedIndexes(keyspace: Keyspace): void {
 
 /** Throws `Malformed`. */
 export function stageIndex(keyspace: Keyspace, item: string, text: string): void {
-  demand(item === COMPLETE || isSearchItem(item, text, keyspace.level), 'a malformed search index');
+  demand(
+    item === COMPLETE || isSearchItem(item, text, sharedLevel(keyspace)),
+    'a malformed search index',
+  );
   keepText(keyspace, STAGED + item, text, 0);
 }
 

@@ -1,3 +1,4 @@
+import { FIFTH_LEVEL } from '../../../base/feature-level.ts';
 import { asLogIndex } from '../../../base/ids.ts';
 import { hasUsers } from '../../../commands/acl/stored-users.ts';
 import {
@@ -6,6 +7,7 @@ import {
   wordsOfDefinitions,
 } from '../../../commands/definitions/items.ts';
 import { DEFINITIONS, isNews, MALFORMED_DEFINITIONS } from '../../../commands/definitions/merge.ts';
+import { mayHaveOlderGroups, olderGroups } from '../../../commands/definitions/older-groups.ts';
 import {
   hasJustDefined,
   isDeletion,
@@ -134,9 +136,10 @@ export class Definitions {
     if (node.replica === null || view === null || !(store.decides || isAwaited)) return;
     const catalog = this.#catalogOf(node.replica.keyspace);
     this.#seen = view;
-    if (store.isExternal) return;
     const isForgotten = view.group(view.state.self)?.status === 'forgotten';
-    const ids = isForgotten ? [] : otherGroups(view.state).map(({ id }) => id);
+    const ids = store.isExternal || isForgotten ? [] : otherGroups(view.state).map(({ id }) => id);
+    this.#recordLevels(catalog.keyspace, ids);
+    if (store.isExternal) return;
     for (const id of this.#recipients.keys()) if (!ids.includes(id)) this.#recipients.delete(id);
     for (const id of ids) {
       const recipient =
@@ -147,8 +150,19 @@ export class Definitions {
     }
     if (isAwaited) this.#answer();
     if (!catalog.isComplete && this.#isFirst(catalog.keyspace, view.state))
-      this.#propose('complete');
-    else if (this.#mayPrune(catalog)) this.#propose('prune');
+      this.#propose([DEFINITIONS, 'complete']);
+    else if (this.#mayPrune(catalog)) this.#propose([DEFINITIONS, 'prune']);
+  }
+
+  /** The answers to the offers tell whether any of the other groups is below level 5. */
+  #recordLevels(keyspace: Keyspace, others: readonly string[]): void {
+    if (keyspace.level < FIFTH_LEVEL || !this.#parts.store.decides) return;
+    const levels = others.map((id) => this.#recipients.get(id)?.answer?.level);
+    if (mayHaveOlderGroups(keyspace)) {
+      if (levels.every((level = 0) => level >= FIFTH_LEVEL))
+        this.#propose([olderGroups.name, 'NO']);
+    } else if (levels.some((level = FIFTH_LEVEL) => level < FIFTH_LEVEL))
+      this.#propose([olderGroups.name, 'YES']);
   }
 
   /** Whether no group has the definitions yet, and those of this one are to be the cluster's. */
@@ -173,10 +187,10 @@ export class Definitions {
     return [...stamps.values()].filter(isDeletion).length > MAX_DELETIONS;
   }
 
-  #propose(action: 'complete' | 'prune'): void {
+  #propose(words: readonly string[]): void {
     if (this.#isProposing) return;
     this.#isProposing = true;
-    this.#host.own.run([DEFINITIONS, action], () => {
+    this.#host.own.run(words, () => {
       this.#isProposing = false;
     });
   }

@@ -52,7 +52,6 @@ export class Recipient {
   readonly #roundEnded: () => void;
   /** Its stamps, as far as known. */
   #known: Map<string, string> = new Map();
-  #level: number = SECOND_LEVEL;
   #offerAt = 0;
   #isBusy = false;
   #hasFailed = false;
@@ -61,7 +60,8 @@ export class Recipient {
   /** The version at which it had exactly the same stamps. */
   agreedAt = -1;
   /** Its answer to the last offer. */
-  answer: { readonly isComplete: boolean; readonly rank: string } | null = null;
+  answer: { readonly isComplete: boolean; readonly rank: string; readonly level: number } | null =
+    null;
   /** Clients do not wait for it until it has answered again. */
   isLate = false;
 
@@ -90,9 +90,8 @@ export class Recipient {
     this.#isBusy = true;
     this.#call(['OFFER', this.#group, catalog.digest], (reply) => {
       const [standing, rank, words, level = SECOND_LEVEL] = Array.isArray(reply) ? reply : [];
-      this.#level = Number(level);
       const isComplete = standing === 'complete';
-      this.answer = { isComplete, rank: textIn(rank) };
+      this.answer = { isComplete, rank: textIn(rank), level: Number(level) };
       this.#offerAt = this.#host.now() + this.#host.settings.raftShardgroupUpdateInterval;
       this.#known = new Map(Array.isArray(words) ? [] : catalog.stamps);
       if (!Array.isArray(words)) this.agreedAt = catalog.version;
@@ -109,7 +108,9 @@ export class Recipient {
   #lacking({ stamps }: Catalog): [item: string, stamp: string][] {
     return [...stamps]
       .filter(
-        ([item, stamp]) => existsAt(this.#level, item) && stamp > (this.#known.get(item) ?? ''),
+        ([item, stamp]) =>
+          existsAt(this.answer?.level ?? SECOND_LEVEL, item) &&
+          stamp > (this.#known.get(item) ?? ''),
       )
       .sort(([, a], [, b]) => Number(a < b) - Number(a > b));
   }

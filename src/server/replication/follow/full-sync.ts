@@ -1,4 +1,5 @@
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
+import { sharedLevel } from '../../../commands/definitions/older-groups.ts';
 import { provesHistory, type Relation } from '../../../commands/feed/ancestry.ts';
 import type { Coverage } from '../../../commands/feed/local-replicas.ts';
 import type { FollowStep } from '../../../commands/follow/follow-entry.ts';
@@ -114,7 +115,7 @@ function setupOf(
   return {
     routing,
     databases: keyspace.count,
-    level: keyspace.level,
+    level: sharedLevel(keyspace),
     now: -1,
     scripts: world.scripts,
     skipsUnsupported: skipped !== undefined,

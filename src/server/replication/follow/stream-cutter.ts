@@ -1,5 +1,6 @@
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import type { CommandTable } from '../../../commands/command-table.ts';
+import { sharedLevel } from '../../../commands/definitions/older-groups.ts';
 import { idIn } from '../../../commands/feed/ancestry.ts';
 import type { SkippedList, Skips } from '../../../commands/follow/skipped.ts';
 import { readSourceItem, type SourceItem } from '../../../commands/follow/source-stream.ts';
@@ -194,7 +195,7 @@ export class StreamCutter {
   #read(args: Args): SourceItem | ErrorReply {
     const item = readSourceItem(this.#table, args);
     if (isError(item) || !isAboutIndexes(args)) return item;
-    return refusalOfChange(args, this.#keyspace.level) ?? item;
+    return refusalOfChange(args, sharedLevel(this.#keyspace)) ?? item;
   }
 
   #mayEndAt(args: Args): boolean {

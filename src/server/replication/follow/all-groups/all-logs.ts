@@ -1,4 +1,5 @@
 import { assert } from '../../../../base/assert.ts';
+import { sharedLevel } from '../../../../commands/definitions/older-groups.ts';
 import { BATCH_FAILS } from '../../../../commands/follow/group-part.ts';
 import type { Skips } from '../../../../commands/follow/skipped.ts';
 import { readSourceItems } from '../../../../commands/follow/source-stream.ts';
@@ -204,9 +205,9 @@ export class AllLogs implements StepSink {
     if (division.jointKeys.length === 0) return { kind: 'done', keys: new Map() };
     const values = [...found.values()].flatMap((group) => group.values ?? []);
     if (values.length < found.size) return { kind: 'failed', why: TOO_LARGE };
-    const { count, clock, level } = this.#replica.keyspace;
+    const { count, clock } = this.#replica.keyspace;
     const scratch = new Scratch(count, this.#host.world.scripts);
-    scratch.keyspace.level = level;
+    scratch.keyspace.level = sharedLevel(this.#replica.keyspace);
     return division.results(scratch, values, clock);
   }
 }
