@@ -23,7 +23,8 @@ import { setPolicy } from './policy/stored.ts';
 import { withAnswers } from './scripting/answers.ts';
 import { setSubscribers } from './scripting/subscribers.ts';
 import { indexLife } from './search/births.ts';
-import { dropBatch, dropCheck, expireIndex } from './search/definition-commands.ts';
+import { dropBatch, dropCheck } from './search/definition-commands.ts';
+import { expireIndex, markIdle, sweepIndex } from './search/expiry-commands.ts';
 import { indexPart } from './search/group-parts.ts';
 import { debugPopulate } from './server/debug-populate.ts';
 import { carryRules, surveyRules } from './slots/carried-keys.ts';
@@ -65,7 +66,9 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
     indexPart,
     dropCheck,
     dropBatch,
+    markIdle,
     expireIndex,
+    sweepIndex,
     mergeDefinitions,
     olderGroups,
     ...externalEntries,

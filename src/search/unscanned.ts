@@ -6,6 +6,7 @@
 
 import { HashValue } from '../keyspace/hash/value.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { withInitialScan } from './alter.ts';
 import { INDEX } from './item-names.ts';
 
 /** Before the name of an index: a hash of the keys that have arrived unscanned, with their versions then. */
@@ -22,6 +23,12 @@ export function isUnscanned(keyspace: Keyspace, name: string, key: string): bool
   if (stamp < definedAt(keyspace, name)) return true;
   const arrived = keyspace.programs.peek(ARRIVED + name);
   return arrived instanceof HashValue && Math.floor(stamp) <= Number(arrived.get(key) ?? 0);
+}
+
+/** The index has left out no key with a later stamp. */
+export function lastUnscanned(keyspace: Keyspace, name: string, definition: string): number {
+  if (withInitialScan(definition) === definition) return 0;
+  return Math.max(definedAt(keyspace, name), keyspace.programs.version(ARRIVED + name) + 1);
 }
 
 /** A slot move has just written the key. */

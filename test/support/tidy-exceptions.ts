@@ -106,6 +106,7 @@ export const JSON_PARSERS: Readonly<Record<string, number>> = {
   'src/commands/load/state.ts': 1,
   'src/commands/scripting/libraries.ts': 2,
   'src/commands/search/catalog.ts': 1,
+  'src/commands/search/expired.ts': 1,
   'src/search/alter.ts': 1,
   'src/search/catalog.ts': 1,
   'src/search/contents/search-index.ts': 1,

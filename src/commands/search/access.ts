@@ -36,7 +36,9 @@ export function permittedIndex(context: RunContext, use: IndexUse): SearchIndex 
 
 function checkedIndex(context: RunContext, use: IndexUse): SearchIndex | undefined {
   const index = indexesOf(context.keyspace).find(use.index);
-  if (index !== undefined) requireRights(context, use, index.schema);
+  if (index === undefined) return undefined;
+  requireRights(context, use, index.schema);
+  if (!context.budget.isForEntry) index.uses.requireRenewable();
   return index;
 }
 

@@ -46,14 +46,17 @@ export const indexLife: DataCommand = searchCommand({
   level: FIFTH_LEVEL,
   arity: 2,
   flags: ['readonly'],
+  usesIndex: 'definition',
   since: '0.5.0',
   summary: "Returns an index's own name, the entry that has created it, and the present entry.",
   complexity: 'O(1)',
   syntax: 'index',
   read: ([index = '']) => index,
-  run({ keyspace, now }, index) {
+  run({ keyspace, budget, now }, index) {
+    const found = indexesOf(keyspace).find(index);
+    if (!budget.isForEntry) found?.uses.requireRenewable();
     // Each read of a cursor asks this, and keeps a temporary index alive.
-    indexesOf(keyspace).find(index)?.uses.noteAlone(now);
+    found?.uses.noteAlone(now);
     const { name, birth, asOf } = lifeOf(keyspace, resolveIndex(keyspace, index) ?? index);
     return [name, birth, asOf];
   },

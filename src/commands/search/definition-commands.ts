@@ -7,7 +7,6 @@ import { readAddedFields, withFields } from '../../search/alter.ts';
 import { indexesOf } from '../../search/contents/indexes.ts';
 import { INDEX_EXISTS, refuse, UNKNOWN_INDEX } from '../../search/errors.ts';
 import { readSchema, type Schema } from '../../search/schema.ts';
-import { definedAt } from '../../search/unscanned.ts';
 import { unknownArgument, Words } from '../../search/words.ts';
 import { storedText } from '../acl/stored-users.ts';
 import type { DataCommand, RunContext } from '../command.ts';
@@ -55,7 +54,7 @@ function permittedName(context: RunContext, use: IndexUse): string {
   return resolveIndex(context.keyspace, use.index) ?? refuse(UNKNOWN_INDEX);
 }
 
-function aliasesOf({ keyspace }: RunContext, index: string): string[] {
+function aliasesOf(keyspace: Keyspace, index: string): string[] {
   return namesOf(keyspace, ALIAS).filter((alias) => storedText(keyspace, ALIAS + alias) === index);
 }
 
@@ -190,12 +189,15 @@ function dropIndex(context: RunContext, drop: Drop): Reply {
   const { keyspace, budget } = context;
   const use = useOfDrop(context, drop);
   const name = permittedName(context, use);
-  const aliases = aliasesOf(context, name);
-  budget.spendSteps((1 + aliases.length) * CHANGE_STEPS);
+  budget.spendSteps((1 + aliasesOf(keyspace, name).length) * CHANGE_STEPS);
   if (use.writes === true) deleteDocuments(context, use);
-  for (const alias of aliases) changeItem(keyspace, ALIAS + alias, undefined);
-  changeItem(keyspace, INDEX + name, undefined);
+  removeIndex(keyspace, name);
   return OK;
+}
+
+export function removeIndex(keyspace: Keyspace, name: string): void {
+  for (const alias of aliasesOf(keyspace, name)) changeItem(keyspace, ALIAS + alias, undefined);
+  changeItem(keyspace, INDEX + name, undefined);
 }
 
 export const ftDropIndex: DataCommand = levelledCommand<Drop>({
@@ -213,25 +215,6 @@ export const ftDropIndex: DataCommand = levelledCommand<Drop>({
   syntax: 'index [DD]',
   read: readDrop,
   run: dropIndex,
-});
-
-/** The leader's entry for a temporary index. Another may have taken the name while it was on its way. */
-export const expireIndex: DataCommand = searchCommand<Drop & { readonly version: number }>({
-  name: 'raft.index-expire',
-  kind: 'write',
-  level: FIFTH_LEVEL,
-  arity: -3,
-  flags: ['write'],
-  usesIndex: 'definition',
-  effect: results,
-  event: 'del',
-  since: '0.5.0',
-  summary: 'Drops a temporary index, if its definition still has this version.',
-  complexity: 'O(N) for N documents',
-  syntax: 'version index [_FORCEKEEPDOCS]',
-  read: ([version, ...words]) => ({ ...readDrop(words, FIFTH_LEVEL), version: Number(version) }),
-  run: (context, drop) =>
-    definedAt(context.keyspace, drop.index) === drop.version ? dropIndex(context, drop) : OK,
 });
 
 /** The first step of FT.DROPINDEX DD in batches. */
@@ -351,7 +334,7 @@ export const ftAliasList: DataCommand = searchCommand({
   run(context, use) {
     context.budget.spendSteps(CHANGE_STEPS);
     if (permittedName(context, use) !== use.index) refuse(UNKNOWN_INDEX);
-    return new SetReply(aliasesOf(context, use.index));
+    return new SetReply(aliasesOf(context.keyspace, use.index));
   },
 });
 

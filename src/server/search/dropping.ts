@@ -16,15 +16,8 @@ import { type Flow, listInResp2 } from './flow.ts';
 /** Documents that one entry deletes. */
 export const BATCH_KEYS = 500;
 
-/**
- * `words` are the arguments of FT.DROPINDEX. The index goes last, by the command `drop` and its name, so an
- * interrupted flow can be repeated.
- */
-export function* dropInBatches(
-  client: Identity,
-  words: readonly string[],
-  drop: readonly string[] = [ftDropIndex.name],
-): Flow {
+/** `words` are the arguments of FT.DROPINDEX. The index goes last, so an interrupted flow can be repeated. */
+export function* dropInBatches(client: Identity, words: readonly string[]): Flow {
   const checked = yield [client, [dropCheck.name, ...words]];
   if (isError(checked)) return checked;
   const [name = '', type = '', ...prefixes] = listIn(checked).map(textIn);
@@ -50,7 +43,7 @@ export function* dropInBatches(
     if (isError(reply)) return outcome(reply);
     deleted += Number(reply);
   }
-  return outcome(yield* withOption(client, [...drop, name], KEEP_DOCUMENTS));
+  return outcome(yield* withOption(client, [ftDropIndex.name, name], KEEP_DOCUMENTS));
 }
 
 function* nextPage(node: Identity, index: string): Flow {

@@ -6,15 +6,9 @@ import type { Identity } from '../session/own-session.ts';
 /** Yields commands, gets their replies, and returns the client's. */
 export type Flow = Generator<readonly [Identity, readonly string[]], Reply, Reply>;
 
-/** Once `isWanted` says no, it sends no further command, and the reply is null. */
-export function runFlow(
-  own: OwnCommands,
-  flow: Flow,
-  done: (reply: Reply) => void,
-  isWanted = (): boolean => true,
-): void {
+export function runFlow(own: OwnCommands, flow: Flow, done: (reply: Reply) => void): void {
   const resume = (reply: Reply): void => {
-    const next = isWanted() ? flow.next(reply) : flow.return(null);
+    const next = flow.next(reply);
     if (next.done) done(next.value);
     else own.run(next.value[1], resume, next.value[0]);
   };

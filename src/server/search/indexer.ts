@@ -87,6 +87,8 @@ export class Indexer {
     this.#definedAt = Math.min(this.#definedAt, replica.raft.last);
     const after = Math.min(last?.after ?? this.#definedAt, this.#definedAt);
     if (!this.#mustWait(replica, calls, after)) {
+      for (const one of calls)
+        namedIndex(replica.keyspace, one)?.uses.noteShared(replica.clock.read());
       if (calls.some(defines)) this.#definedAt = replica.raft.last + 1;
       return null;
     }
@@ -105,11 +107,10 @@ export class Indexer {
   }
 
   #mustWait(replica: Replica, calls: readonly Call[], after: number): boolean {
+    const mayHaveIndexes = replica.keyspace.programs.revision !== this.#idleAt;
+    if (mayHaveIndexes && calls.some((call) => meetsExpiry(replica.keyspace, call))) return true;
     if (replica.applied < after) return calls.some((call) => maySearch(replica.keyspace, call));
-    return (
-      replica.keyspace.programs.revision !== this.#idleAt &&
-      backlogFor(replica, calls, this.#isPaused ? 0 : SMALL_BACKLOG) > 0
-    );
+    return mayHaveIndexes && backlogFor(replica, calls, this.#isPaused ? 0 : SMALL_BACKLOG) > 0;
   }
 
   /**
@@ -212,6 +213,26 @@ function stepAll<T>(all: readonly T[], slice: Slice, step: (one: T) => boolean):
 
 function defines({ command }: Call): boolean {
   return command.usesIndex === 'definition' && command.kind === 'write';
+}
+
+/** Undefined also if the command has several names. */
+function nameIn({ command, request }: Call): string | undefined {
+  if (command.usesIndex === undefined) return undefined;
+  return typeof request === 'string' ? request : (request as Partial<IndexRequest>).index;
+}
+
+function namedIndex(keyspace: Keyspace, call: Call): SearchIndex | undefined {
+  const name = nameIn(call);
+  return name === undefined ? undefined : indexesOf(keyspace).find(name);
+}
+
+/** Whether it could use a temporary index whose end the leader is deciding. Any script could. */
+function meetsExpiry(keyspace: Keyspace, call: Call): boolean {
+  if (call.command.usesIndex === undefined && call.command.runsOthers !== true) return false;
+  const isEnding = (index?: SearchIndex): boolean => (index?.uses.phase ?? 'living') !== 'living';
+  return nameIn(call) === undefined
+    ? indexesOf(keyspace).present().some(isEnding)
+    : isEnding(namedIndex(keyspace, call));
 }
 
 function maySearch(keyspace: Keyspace, call: Call): boolean {

@@ -105,10 +105,16 @@ t.test('the documents of a temporary index go with it', async (t) => {
   t.same(run('KEYS *'), ['other']);
   create();
   const version = definedAt(h.keyspace, 'i');
-  run(`RAFT.INDEX-EXPIRE ${version - 1} i`);
-  t.same(run('FT._LIST'), ['i'], 'an entry for an earlier index of that name does nothing');
-  run(`RAFT.INDEX-EXPIRE ${version} i`);
-  t.same([run('FT._LIST'), run('KEYS *')], [[], ['other']]);
+  run('HSET d2 t x');
+  const upTo = h.keyspace.index;
+  run(`RAFT.INDEX-EXPIRE i ${version - 1} ${upTo}`);
+  run(`RAFT.INDEX-SWEEP i ${upTo} last d d2`);
+  t.same([run('FT._LIST'), run('DBSIZE')], [['i'], 3], 'entries for an earlier index do nothing');
+  run('HSET d2 t y');
+  run(`RAFT.INDEX-EXPIRE i ${version} ${upTo}`);
+  t.same(run('FT._LIST'), []);
+  run(`RAFT.INDEX-SWEEP i ${upTo} last d d2`);
+  t.same(run('KEYS *').sort(), ['d2', 'other'], 'a write after the decision stays');
 });
 
 const VAMANA =

@@ -1,0 +1,121 @@
+import { type Expired, expiredIndexes, hasExpired } from '../../commands/search/expired.ts';
+import { sweepIndex } from '../../commands/search/expiry-commands.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { Args } from '../../resp/args.ts';
+import { withInitialScan } from '../../search/alter.ts';
+import { KeyScan } from '../../search/contents/key-scan.ts';
+import { SearchIndex } from '../../search/contents/search-index.ts';
+import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
+import type { Shared } from '../node/shared.ts';
+import { BATCH_KEYS } from './dropping.ts';
+
+export interface SweeperHost extends Pick<Shared, 'world' | 'events' | 'node'> {
+  readonly dispatcher: { readonly pause: { readonly isOn: boolean } };
+}
+
+/** A pass over all keys, for one expired index. */
+interface Pass {
+  readonly expired: Expired;
+  readonly scan: KeyScan;
+  /** The keys of the last entry. Those that a lock has kept call for another pass. */
+  sent: string[];
+  isComplete: boolean;
+}
+
+/** Whether this node leads, and can append an entry that deletes keys at once. */
+export function mayDelete({ dispatcher }: SweeperHost, replica: Replica): boolean {
+  const { servesReads, raft, space, keyspace } = replica;
+  if (keyspace.isFollowing || keyspace.isImporting || dispatcher.pause.isOn) return false;
+  return servesReads && raft.acceptsProposals && !space.isStuck;
+}
+
+/** Finds the documents of expired indexes, and deletes them in batches. A new leader starts over. */
+export class Sweeper {
+  readonly #host: SweeperHost;
+  #pass: Pass | null = null;
+  /** The last entry that it has appended. */
+  #entry = 0;
+  readonly #task: BackgroundTask = {
+    name: 'expiry',
+    pace: () => 'steady',
+    run: (slice) => this.#host.node.replica !== null && this.#run(this.#host.node.replica, slice),
+  };
+
+  constructor(host: SweeperHost) {
+    this.#host = host;
+    host.events.memberTick.add((replica) => this.#wake(replica));
+    host.events.turnEnded.add((replica) => {
+      if (this.#pass !== null) this.#wake(replica);
+    });
+    host.events.closing.add(() => host.world.background.cancel(this.#task));
+    host.events.leadershipChanged.add(() => {
+      this.#pass = null;
+      this.#entry = 0;
+    });
+  }
+
+  /** Appends a batch, and returns its entry. */
+  send(
+    replica: Replica,
+    { name, upTo }: Pick<Expired, 'name' | 'upTo'>,
+    keys: readonly string[],
+    isLast: boolean,
+  ): number {
+    const words = [sweepIndex.name, name, `${upTo}`, isLast ? 'last' : 'more', ...keys];
+    this.#entry = replica.appender.own(Args.of(words));
+    replica.touch();
+    return this.#entry;
+  }
+
+  #isDue(replica: Replica): boolean {
+    if (!mayDelete(this.#host, replica) || replica.applied < this.#entry) return false;
+    return hasExpired(replica.keyspace);
+  }
+
+  #wake(replica: Replica): void {
+    if (this.#isDue(replica)) this.#host.world.background.runSoon(this.#task);
+  }
+
+  /** Returns whether it wants another slice. */
+  #run(replica: Replica, slice: Slice): boolean {
+    if (!this.#isDue(replica)) return false;
+    const { keyspace } = replica;
+    const db = keyspace.database(0);
+    this.#pass ??= {
+      expired: expiredIndexes(keyspace)[0] as Expired,
+      scan: new KeyScan(db),
+      sent: [],
+      isComplete: true,
+    };
+    const pass = this.#pass;
+    const { expired, scan } = pass;
+    if (pass.sent.some((key) => db.has(key) && isDoomed(keyspace, expired, key)))
+      pass.isComplete = false;
+    pass.sent = nextDocuments(keyspace, pass, slice);
+    if (scan.left > 0 && pass.sent.length === 0) return true;
+    if (scan.left === 0) this.#pass = null;
+    if (pass.sent.length > 0 || pass.isComplete)
+      this.send(replica, expired, pass.sent, scan.left === 0 && pass.isComplete);
+    return false;
+  }
+}
+
+function isDoomed(keyspace: Keyspace, { after, upTo }: Expired, key: string): boolean {
+  const stamp = keyspace.database(0).stampOf(key);
+  return stamp > after && Math.floor(stamp) <= upTo;
+}
+
+/** An index of only these keys tells which were documents, by the type, the FILTER and the fields. */
+function nextDocuments(keyspace: Keyspace, { expired, scan }: Pass, slice: Slice): string[] {
+  const index = new SearchIndex(keyspace, withInitialScan(expired.definition));
+  const found: string[] = [];
+  while (found.length < BATCH_KEYS && !slice.isOver()) {
+    const key = scan.next(keyspace.index);
+    if (key === undefined) break;
+    if (!index.prefixes.covers(key) || !isDoomed(keyspace, expired, key)) continue;
+    index.visit(key);
+    if (index.isVisible(index.keys.find(key))) found.push(key);
+  }
+  return found;
+}
