@@ -39,7 +39,7 @@ interface Claiming extends StreamAndGroup {
 
 /**
  * Gives idle entries to the consumer. Each is returned with its idle time and the number of its
- * earlier deliveries. What was deleted can never be acknowledged, so it is no longer pending.
+ * earlier deliveries. A deleted entry among them is no longer pending.
  */
 export function claimIdle(claiming: Claiming, ids: readonly StreamId[]): Reply[] {
   const { stream, group, consumer, time, minIdle } = claiming;

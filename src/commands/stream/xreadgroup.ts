@@ -1,3 +1,4 @@
+import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import { type Consumer, type ConsumerGroup, countUp } from '../../keyspace/stream/group.ts';
 import { compareIds, idAfter, MAX_ID, type StreamId } from '../../keyspace/stream/id.ts';
 import { Stream } from '../../keyspace/stream/stream.ts';
@@ -166,7 +167,10 @@ function findSources(context: RunContext, request: ReadGroupRequest): Source[] |
     const claims = minIdle !== undefined && from === 'new';
     const time = timeOf(context) - (minIdle ?? 0);
     const idle = claims ? findIdle(context.budget, found, { time, count }) : [];
-    sources.push({ stream, group, key, from, idle });
+    // From level 5 on a deleted entry stays pending, as in Redis.
+    const exists = (id: StreamId): boolean => stream.entries.find(id) !== undefined;
+    const taken = claims && context.keyspace.level >= FIFTH_LEVEL ? idle.filter(exists) : idle;
+    sources.push({ stream, group, key, from, idle: taken });
   }
   return sources;
 }

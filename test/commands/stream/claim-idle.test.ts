@@ -53,11 +53,15 @@ t.test('XREADGROUP CLAIM leaves what is not idle for long enough', async (t) => 
   t.equal(read(h, 'b', 'CLAIM', '51'), null);
 });
 
-t.test('XREADGROUP CLAIM drops deleted entries, and counts without them', async (t) => {
-  const h = withIdle();
-  h.call('XDEL', 's', '2');
-  t.same(read(h, 'b', 'COUNT', '1', 'CLAIM', '10'), [['s', [['1-0', ['f', 'v'], 50, 2]]]]);
-  t.same(h.call('XPENDING', 's', 'g', '-', '+', '9'), [['1-0', 'b', 0, 3]]);
+t.test('XREADGROUP CLAIM passes over deleted entries, and below level 5 drops them', async (t) => {
+  for (const level of [4, 5]) {
+    const h = withIdle();
+    h.keyspace.level = level;
+    h.call('XDEL', 's', '2');
+    t.same(read(h, 'b', 'COUNT', '1', 'CLAIM', '10'), [['s', [['1-0', ['f', 'v'], 50, 2]]]]);
+    const deleted = level === 4 ? [] : [['2-0', 'a', 150, 1]];
+    t.same(h.call('XPENDING', 's', 'g', '-', '+', '9'), [['1-0', 'b', 0, 3], ...deleted]);
+  }
 });
 
 t.test('XREADGROUP CLAIM does not matter for what the consumer has already', async (t) => {
