@@ -83,9 +83,9 @@ export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
   },
   {
     reason:
-      'Redis 8 prints a few coordinates with more digits than it takes to read back the same.',
+      'Redis 8 prints a few coordinates and scores with more digits than it takes to read back the same.',
     explains: (words, ours, theirs) =>
-      /^GEO/i.test(words[0] ?? '') && sameReply(words, ours, shortest(theirs)),
+      /^(GEO|B?Z)/i.test(words[0] ?? '') && sameReply(words, ours, shortest(theirs)),
     example: [
       ['GEOADD', 'g', '97.4721200', '-50.546311', 'm'],
       ['GEOPOS', 'g', 'm'],
