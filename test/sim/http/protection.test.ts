@@ -47,6 +47,8 @@ t.test('a user may do what the same commands allow', async (t) => {
   cluster.ask(direct, ['ACL', 'SETUSER', 'viewer', 'on', '>v', '~*', '+@read', '+info']);
   cluster.ask(direct, ['ACL', 'SETUSER', 'app', 'on', '>a', '~*', '+@read']);
   const viewer = atFollower.with(basic('viewer', 'v'));
+  t.same(viewer.api('session'), { user: 'viewer', permissions: ['status', 'keys'] });
+  cluster.ask(direct, ['ACL', 'SETUSER', 'viewer', '+@search']);
   t.same(viewer.api('session'), { user: 'viewer', permissions: ['status', 'keys', 'indexes'] });
   t.equal(viewer.get('/metrics'), '200 metrics');
   for (const name of ['slowlog', 'clients', 'config'])
