@@ -23,7 +23,7 @@ const ABOUT_VALUES = new RegExp(
     'The entries_added ',
     'The stream has exhausted',
     'Invalid stream ID',
-    '(no such key|No such message|IID already|IDMP-|At least one parameter)',
+    '(No such message|IID already|IDMP-|At least one parameter)',
     '(mode must be SILENT|Invalid RETRYCOUNT)',
     '.*(XCLAIM|XNACK|XINFO|PFDEBUG|HLL|numids)',
     'invalid expire time',
