@@ -10,7 +10,8 @@ t.test('the console shows and edits data', NEEDS_BROWSER, async (t) => {
   const cluster = await webCluster(t);
   const leader = await cluster.leader();
   const [home] = (await cluster.followers()) as [RealNode];
-  await leader.call('ACL', 'SETUSER', 'app', 'on', '>app', '~app:*', '+@read', '+@write');
+  const rules = ['on', '>app', '~app:*', '+@read', '+@write', '+@search'];
+  await leader.call('ACL', 'SETUSER', 'app', ...rules);
   await leader.call('RPUSH', 'app:jobs', ...Array.from({ length: 150 }, (_, i) => `job-${i}`));
   const { page, faults } = await openConsole(t, home);
   const click = (name: string): Promise<void> =>

@@ -16,7 +16,7 @@ t.test('the console', NEEDS_BROWSER, async (t) => {
   const cluster = await webCluster(t);
   const first = await cluster.leader();
   const [home, third] = (await cluster.followers()) as [RealNode, RealNode];
-  await first.call('ACL', 'SETUSER', 'viewer', 'on', '>view', '~*', '+@read', '+info');
+  await first.call('ACL', 'SETUSER', 'viewer', 'on', '>view', '~*', '+@read', '+@search', '+info');
   const stopTraffic = await traffic(home);
   const { page, faults } = await openConsole(t, home);
 
