@@ -12,6 +12,7 @@ const STAY_IN_THEIR_GROUP: Record<string, string> = {
   'raft.part.read': 'its coordinator names the group, which checks the slots',
   'raft.evict': 'a leader frees its own memory',
   'raft.import-keys': 'the importing group does not hold the slot yet',
+  'raft.index-sweep': 'a leader deletes the documents of its own group',
   'raft.lock-keys': 'the source of a migration checks the slot when it applies the entry',
   'raft.unlock-keys': 'it deletes only what this group has locked',
 };
