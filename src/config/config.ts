@@ -323,7 +323,8 @@ const settingOf: ReadonlyMap<string, string> = new Map(
   Object.entries(PARAMETERS_BY_SETTING).map(([setting, parameter]) => [parameter.name, setting]),
 );
 
-const RESTATABLE = /^(standalone$|(http-)?port$|bind$|cluster-announce-|tls-|raft\.|ldap\.)/;
+const RESTATABLE =
+  /^(standalone$|(http-)?port$|bind$|cluster-(announce-|databases$)|tls-|raft\.|ldap\.)/;
 
 /** Why these settings cannot hold together; null if they can. */
 export function conflictIn(settings: Settings): string | null {

@@ -396,7 +396,7 @@ t.test('all that CONFIG GET shows can be written back, but for what Redis refuse
     .get(['*'])
     .filter((pair) => config.set([pair], { initialized: true }) !== null)
     .map(([name]) => name);
-  const fixedInRedis = `aclfile cluster-databases cluster-enabled daemonize databases dbfilename dir enable-debug-command
+  const fixedInRedis = `aclfile cluster-enabled daemonize databases dbfilename dir enable-debug-command
     logfile pidfile replicaof slaveof supervised syslog-enabled syslog-facility syslog-ident
     tcp-backlog unixsocket unixsocketperm`;
   t.same(refused.sort(), fixedInRedis.split(/\s+/));
