@@ -36,6 +36,8 @@ export class Sweeper {
   #pass: Pass | null = null;
   /** The last entry that it has appended. */
   #entry = 0;
+  /** The revision of the system keyspace at which this leader has found no expired index. */
+  #idleAt = -1;
   readonly #task: BackgroundTask = {
     name: 'expiry',
     pace: () => 'steady',
@@ -52,6 +54,7 @@ export class Sweeper {
     host.events.leadershipChanged.add(() => {
       this.#pass = null;
       this.#entry = 0;
+      this.#idleAt = -1;
     });
   }
 
@@ -69,8 +72,12 @@ export class Sweeper {
   }
 
   #isDue(replica: Replica): boolean {
-    if (!mayDelete(this.#host, replica) || replica.applied < this.#entry) return false;
-    return hasExpired(replica.keyspace);
+    const { keyspace, applied } = replica;
+    if (keyspace.programs.revision === this.#idleAt) return false;
+    if (!mayDelete(this.#host, replica) || applied < this.#entry) return false;
+    if (hasExpired(keyspace)) return true;
+    this.#idleAt = keyspace.programs.revision;
+    return false;
   }
 
   #wake(replica: Replica): void {
