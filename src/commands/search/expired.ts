@@ -1,5 +1,6 @@
 /** What a group remembers of temporary indexes, so that it deletes only their old documents. */
 
+import type { Database } from '../../keyspace/database.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { INDEX } from '../../search/item-names.ts';
 import { lastUnscanned } from '../../search/unscanned.ts';
@@ -41,6 +42,12 @@ export function expiredIndexes(keyspace: Keyspace): Expired[] {
 export function setExpired(keyspace: Keyspace, all: readonly Expired[]): void {
   if (all.length === 0) keyspace.programs.delete(EXPIRED, 0);
   else keepText(keyspace, EXPIRED, JSON.stringify(all), 0);
+}
+
+/** Whether the key is this group's, and as it was at that entry. SWAPDB brings other keys with old stamps. */
+export function isUnchangedSince(db: Database, key: string, entry: number): boolean {
+  if (db.history.swappedAt > entry || !db.has(key) || db.isForeign(key)) return false;
+  return Math.floor(db.stampOf(key)) <= entry;
 }
 
 /** Call before a definition is changed or deleted. An idle index that is deleted has expired. */

@@ -8,7 +8,7 @@ import type { DataCommand } from '../command.ts';
 import { results } from '../feed/key-effects.ts';
 import { searchCommand } from './declare.ts';
 import { removeIndex } from './definition-commands.ts';
-import { expiredIndexes, setExpired, setIdle } from './expired.ts';
+import { expiredIndexes, isUnchangedSince, setExpired, setIdle } from './expired.ts';
 
 const OF_LEADER = {
   kind: 'write',
@@ -83,10 +83,7 @@ export const sweepIndex: DataCommand = searchCommand({
     const all = expiredIndexes(keyspace);
     const others = all.filter((one) => one.name !== name || one.upTo !== upTo);
     if (others.length === all.length) return OK;
-    // SWAPDB brings other keys, with their old stamps.
-    const isOld = (key: string): boolean =>
-      db.has(key) && !db.isForeign(key) && Math.floor(db.stampOf(key)) <= upTo;
-    const doomed = db.history.swappedAt > upTo ? [] : keys.filter(isOld);
+    const doomed = keys.filter((key) => isUnchangedSince(db, key, upTo));
     const free = doomed.filter((key) => !isLocked(keyspace, key));
     for (const key of free) db.delete(key);
     if (isLast && free.length === doomed.length) setExpired(keyspace, others);

@@ -1,4 +1,9 @@
-import { type Expired, expiredIndexes, hasExpired } from '../../commands/search/expired.ts';
+import {
+  type Expired,
+  expiredIndexes,
+  hasExpired,
+  isUnchangedSince,
+} from '../../commands/search/expired.ts';
 import { sweepIndex } from '../../commands/search/expiry-commands.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -97,8 +102,7 @@ export class Sweeper {
     };
     const pass = this.#pass;
     const { expired, scan } = pass;
-    if (pass.sent.some((key) => db.has(key) && isDoomed(keyspace, expired, key)))
-      pass.isComplete = false;
+    if (pass.sent.some((key) => isDoomed(keyspace, expired, key))) pass.isComplete = false;
     pass.sent = nextDocuments(keyspace, pass, slice);
     if (scan.left > 0 && pass.sent.length === 0) return true;
     if (scan.left === 0) this.#pass = null;
@@ -109,8 +113,8 @@ export class Sweeper {
 }
 
 function isDoomed(keyspace: Keyspace, { after, upTo }: Expired, key: string): boolean {
-  const stamp = keyspace.database(0).stampOf(key);
-  return stamp > after && Math.floor(stamp) <= upTo;
+  const db = keyspace.database(0);
+  return isUnchangedSince(db, key, upTo) && db.stampOf(key) > after;
 }
 
 /** An index of only these keys tells which were documents, by the type, the FILTER and the fields. */

@@ -77,6 +77,33 @@ t.test('a large index goes at once, and a new leader deletes its old documents',
   t.equal(new Set(cluster.converge()).size, 1);
 });
 
+t.test('SWAPDB ends the deletion of documents, and the next one runs', async (t) => {
+  const { cluster, connect } = oneGroup(6);
+  const client = connect(cluster.leader());
+  const fill = (prefix, count) =>
+    client.call(
+      'EVAL',
+      `for i = 1, ${count} do redis.call('HSET', '${prefix}' .. i, 'n', 1) end`,
+      0,
+    );
+  say(client, 'SELECT 1');
+  fill('d:', 600);
+  say(client, 'SELECT 0', 'FT.CREATE i PREFIX 1 d: TEMPORARY 2 SCHEMA n NUMERIC');
+  fill('d:', 5000);
+  pass(cluster, 1900);
+  for (let i = 0; i < 2000 && say(client, 'DBSIZE') === 5000; i++) pass(cluster, 1);
+  say(client, 'SWAPDB 0 1');
+  say(client, 'FT.CREATE j PREFIX 1 e: TEMPORARY 1 SCHEMA n NUMERIC');
+  fill('e:', 600);
+  pass(cluster, 3000);
+  t.equal(say(client, 'DBSIZE'), 600);
+  t.ok(say(client, 'SELECT 1', 'DBSIZE') > 0, 'the swap has interrupted the deletion');
+  const lastEntry = () => cluster.leader().server.node.replica.raft.last;
+  const before = lastEntry();
+  pass(cluster, 1000);
+  t.equal(lastEntry(), before);
+});
+
 t.test('no group deletes a write of the last moment', async (t) => {
   const { s, connect } = threeGroups(4);
   const client = connect();
