@@ -104,7 +104,6 @@ export class Server
   readonly groups: Groups;
   readonly own: OwnCommands;
   readonly cursors: Cursors = new Cursors(this);
-  readonly lifetimes: Lifetimes = new Lifetimes(this);
   readonly demotion: Demotion;
   readonly reads: Reads;
   readonly backpressure: WriteBackpressure;
@@ -171,6 +170,7 @@ export class Server
     this.proxy = new ProxyClient(this, new ProxyObservation(this));
     this.groups = new Groups(this);
     this.own = new OwnCommands(this);
+    new Lifetimes(this);
     this.demotion = new Demotion(this);
     this.admin = new Admin(this, this.table);
     this.reads = new Reads(this);

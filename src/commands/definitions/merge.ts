@@ -23,7 +23,8 @@ import {
   type Library,
 } from '../scripting/libraries.ts';
 import { forgetScripts, LOADED, loadScript } from '../scripting/programs.ts';
-import { isSearchItem, putSearchItem, SEARCH_ITEM } from '../search/catalog.ts';
+import { INDEX, isSearchItem, putSearchItem, SEARCH_ITEM } from '../search/catalog.ts';
+import { idleUpTo, noteExpiry } from '../search/expired.ts';
 import {
   type Definition,
   FLUSHES,
@@ -43,6 +44,7 @@ import {
   FLUSH_SCRIPTS,
   floorOf,
   isDeletion,
+  isExpiry,
   makeStamp,
   namesWith,
   nextTime,
@@ -83,11 +85,11 @@ export const mergeDefinitions: DataCommand = dataCommand<MergeRequest>({
       : { action, definitions };
   },
   run({ keyspace }, { action, definitions }): Reply {
-    // A member of an older release cannot read an index with the options of a later one.
+    // A member of an older release cannot read an index with the options of a later one, nor its expiry.
     const isTooNew = ({ item, stamp, value }: Definition): boolean =>
-      item.startsWith(SEARCH_ITEM) &&
-      !isDeletion(stamp) &&
-      !isSearchItem(item, value, keyspace.level);
+      isDeletion(stamp)
+        ? isExpiry(stamp)
+        : item.startsWith(SEARCH_ITEM) && !isSearchItem(item, value, keyspace.level);
     if (keyspace.level < NEWEST_LEVEL && definitions.some(isTooNew)) return MALFORMED_DEFINITIONS;
     const group = keyspace.slots?.state.self;
     if (group === undefined) return new ErrorReply('ERR this group is not sharded');
@@ -108,6 +110,10 @@ export function isNews(keyspace: Keyspace, { item, stamp }: Definition): boolean
 function take(keyspace: Keyspace, { item, stamp, value }: Definition): void {
   const text = isDeletion(stamp) ? undefined : value;
   setStamp(keyspace, item, stamp);
+  if (isExpiry(stamp) && item.startsWith(INDEX)) {
+    const name = item.slice(INDEX.length);
+    noteExpiry(keyspace, name, idleUpTo(keyspace, name));
+  }
   if (FLUSHES.includes(item)) flush(keyspace, item, stamp);
   else if (item.startsWith(LOADED)) loadScript(keyspace, item.slice(LOADED.length), value);
   else if (item.startsWith(SETTING)) putSetting(keyspace, item, value);

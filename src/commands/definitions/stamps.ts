@@ -12,6 +12,8 @@ const CLOCK = 'shared:clock';
 const OWN = 'shared:own';
 const TIME_DIGITS = 15;
 const DELETED = ' deleted';
+/** The deletion of a temporary index whose time has run out. */
+const EXPIRED = ' expired';
 
 export const FLUSH_LIBRARIES = 'flush:libraries';
 export const FLUSH_SCRIPTS = 'flush:scripts';
@@ -44,11 +46,15 @@ export function makeStamp(time: number, group: string, isDeleted: boolean): stri
 }
 
 export function isStamp(text: string): boolean {
-  return /^\d{15} .{32}( deleted)?$/s.test(text);
+  return /^\d{15} .{32}( deleted| expired)?$/s.test(text);
 }
 
 export function isDeletion(stamp: string): boolean {
   return stamp.length > TIME_DIGITS + 33;
+}
+
+export function isExpiry(stamp: string): boolean {
+  return isDeletion(stamp) && stamp.endsWith(EXPIRED);
 }
 
 export function asDeletion(stamp: string): string {
@@ -130,6 +136,13 @@ export function noteChange(keyspace: Keyspace, item: string, isDeleted = false):
   if (slots === null || standingOf(keyspace) !== 'complete') return;
   setStamp(keyspace, item, makeStamp(nextTime(keyspace), slots.state.self, isDeleted));
   programs.set(OWN, 'yes', 0);
+}
+
+/** Turns the deletion that this entry has stamped into an expiry. */
+export function stampAsExpired(keyspace: Keyspace, item: string): void {
+  const stamp = stampOf(keyspace, item);
+  if (hasJustDefined(keyspace) && isDeletion(stamp))
+    setStamp(keyspace, item, stamp.slice(0, -DELETED.length) + EXPIRED);
 }
 
 export function noteFlush(keyspace: Keyspace, flush: string): void {

@@ -3,11 +3,13 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { indexesOf } from '../../search/contents/indexes.ts';
 import { documentLimit, indexLimit, isUnlimited, UNLIMITED } from '../../search/contents/limits.ts';
 import type { SearchIndex } from '../../search/contents/search-index.ts';
+import { EXPIRING } from '../../search/contents/uses.ts';
 import { refuse } from '../../search/errors.ts';
 import type { Schema } from '../../search/schema.ts';
 import type { RunContext } from '../command.ts';
 import { SLOT_LOCKED } from '../cross-group/scope.ts';
 import { INDEX, resolveIndex } from './catalog.ts';
+import { isMarkedIdle } from './expired.ts';
 
 const BUILD_STEPS_PER_KEY = 20_000;
 /** An entry that creates an index and uses it must build it without a break. */
@@ -30,7 +32,10 @@ export function requireRights({ rights }: RunContext, use: IndexUse, { prefixes 
 /** Undefined: there is no such index. */
 export function permittedIndex(context: RunContext, use: IndexUse): SearchIndex | undefined {
   const index = checkedIndex(context, use);
-  index?.uses.noteAlone(context.now);
+  if (index === undefined) return undefined;
+  index.uses.note(context.now);
+  // The deciding group does not see this command. A leader holds it, unless it is in a script.
+  if (isMarkedIdle(context.keyspace, index.name)) refuse(EXPIRING);
   return index;
 }
 
@@ -50,7 +55,7 @@ export function currentIndex(context: RunContext, use: IndexUse): SearchIndex | 
   const { keyspace, budget } = context;
   const index = checkedIndex(context, use);
   if (index === undefined) return undefined;
-  index.uses.noteShared(context.now);
+  index.uses.note(context.now);
   const { size, journal, history } = index.db;
   const name = resolveIndex(keyspace, use.index) ?? use.index;
   const definedAt = keyspace.programs.version(INDEX + name);

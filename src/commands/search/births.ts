@@ -56,7 +56,7 @@ export const indexLife: DataCommand = searchCommand({
     const found = indexesOf(keyspace).find(index);
     if (!budget.isForEntry) found?.uses.requireRenewable();
     // Each read of a cursor asks this, and keeps a temporary index alive.
-    found?.uses.noteAlone(now);
+    found?.uses.note(now);
     const { name, birth, asOf } = lifeOf(keyspace, resolveIndex(keyspace, index) ?? index);
     return [name, birth, asOf];
   },

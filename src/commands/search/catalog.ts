@@ -13,14 +13,14 @@ import { scopeOf } from '../cross-group/scope.ts';
 import { areTexts } from '../cross-group/terms-check.ts';
 import { noteChange } from '../definitions/stamps.ts';
 import { noteDefinition } from './births.ts';
-import { endIdleness } from './expired.ts';
+import { setIdle } from './expired.ts';
 
 export { catalogVersion, hasIndexes, namesOf, resolveIndex } from '../../search/catalog.ts';
 export { ALIAS, catalogItems, INDEX, SEARCH_ITEM };
 
 /** Of indexes, and of aliases. Every write is compared with the prefixes of each index. */
 const MAX_NAMES = 1024;
-export const MAX_NAME_BYTES = 512;
+const MAX_NAME_BYTES = 512;
 /** The list of all names is rewritten. */
 export const CHANGE_STEPS = 500_000;
 
@@ -40,7 +40,7 @@ export function putSearchItem(keyspace: Keyspace, item: string, text: string | u
   if (keyspace.level >= FIFTH_LEVEL && item.startsWith(INDEX)) {
     // The version of a definition says where SKIPINITIALSCAN begins, and groups may repeat one.
     if (text !== undefined && storedText(keyspace, item) === text) return;
-    endIdleness(keyspace, item.slice(INDEX.length), text === undefined);
+    setIdle(keyspace, item.slice(INDEX.length), 0);
     forgetArrivals(keyspace, item.slice(INDEX.length));
     // The writes of one entry have an order only while there is a catalog.
     if (!keyspace.programs.has(ITEMS)) keepText(keyspace, ITEMS, '[]', 0);

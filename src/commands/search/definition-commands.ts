@@ -274,8 +274,8 @@ function aliasCommand(command: string, summary: string, replaces: boolean): Data
     summary,
     complexity: 'O(1)',
     syntax: 'alias index',
-    read: (words) => words,
-    run(context, [alias = '', index = '']) {
+    read: ([alias = '', index = '']) => ({ alias, index }),
+    run(context, { alias, index }) {
       if (permittedName(context, { command, index }) !== index)
         refuse(`${UNKNOWN_INDEX} (or name is an alias itself)`);
       if (resolveIndex(context.keyspace, alias) === alias)

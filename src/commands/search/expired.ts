@@ -21,9 +21,14 @@ export interface Expired {
   readonly upTo: number;
 }
 
-/** 0: the index is in use. */
+/** 0: the index has no mark. */
 export function idleUpTo(keyspace: Keyspace, name: string): number {
   return Number.parseInt(storedText(keyspace, IDLE + name) ?? '0', 10);
+}
+
+/** Whether this group has agreed that the index may expire. A copy's indexes go by its source alone. */
+export function isMarkedIdle({ programs, isFollowing }: Keyspace, name: string): boolean {
+  return !isFollowing && programs.has(IDLE + name);
 }
 
 export function setIdle(keyspace: Keyspace, name: string, upTo: number): void {
@@ -50,13 +55,10 @@ export function isUnchangedSince(db: Database, key: string, entry: number): bool
   return Math.floor(db.stampOf(key)) <= entry;
 }
 
-/** Call before a definition is changed or deleted. An idle index that is deleted has expired. */
-export function endIdleness(keyspace: Keyspace, name: string, isDeleted: boolean): void {
-  const upTo = idleUpTo(keyspace, name);
+/** Call before an expired index is deleted. The documents that are not newer than `upTo` are to follow. */
+export function noteExpiry(keyspace: Keyspace, name: string, upTo: number): void {
   const definition = storedText(keyspace, INDEX + name);
   if (upTo === 0 || definition === undefined) return;
-  setIdle(keyspace, name, 0);
-  if (!isDeleted) return;
   const after = lastUnscanned(keyspace, name, definition);
   setExpired(keyspace, [...expiredIndexes(keyspace), { name, definition, after, upTo }]);
 }

@@ -3,12 +3,14 @@
 import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { OK } from '../../resp/reply.ts';
+import { INDEX } from '../../search/item-names.ts';
 import { definedAt } from '../../search/unscanned.ts';
 import type { DataCommand } from '../command.ts';
+import { stampAsExpired } from '../definitions/stamps.ts';
 import { results } from '../feed/key-effects.ts';
 import { searchCommand } from './declare.ts';
 import { removeIndex } from './definition-commands.ts';
-import { expiredIndexes, isUnchangedSince, setExpired, setIdle } from './expired.ts';
+import { expiredIndexes, isUnchangedSince, noteExpiry, setExpired, setIdle } from './expired.ts';
 
 const OF_LEADER = {
   kind: 'write',
@@ -33,7 +35,7 @@ const ON_DEFINITION = {
 export const markIdle: DataCommand = searchCommand({
   ...ON_DEFINITION,
   name: 'raft.index-idle',
-  summary: 'Notes that a temporary index was unused for its lifetime at this entry. 0 undoes that.',
+  summary: 'Agrees that a temporary index may expire, as of this entry. 0 withdraws that.',
   run({ keyspace }, { name, version, upTo }) {
     if (definedAt(keyspace, name) === version) setIdle(keyspace, name, upTo);
     return OK;
@@ -52,8 +54,9 @@ export const expireIndex: DataCommand = searchCommand({
       ({ slots }) => slots === 'all',
     );
     if (lock !== undefined || definedAt(keyspace, name) !== version) return OK;
-    setIdle(keyspace, name, upTo);
+    noteExpiry(keyspace, name, upTo);
     removeIndex(keyspace, name);
+    stampAsExpired(keyspace, INDEX + name);
     return OK;
   },
 });

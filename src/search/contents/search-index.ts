@@ -112,7 +112,7 @@ export class SearchIndex implements Meter {
   constructor(keyspace: Keyspace, definition: string, name = '', uses: Uses = new Uses()) {
     this.name = name;
     this.uses = uses;
-    uses.noteShared(keyspace.clock);
+    uses.note(keyspace.clock);
     this.#keyspace = keyspace;
     this.definition = definition;
     this.schema = readSchema(JSON.parse(definition), keyspace.level);
@@ -367,7 +367,7 @@ export class SearchIndex implements Meter {
     if (id === NONE) return;
     this.changedAt = this.#keyspace.index;
     const isReadable = document !== undefined && verdict === 'passes';
-    if (isReadable && !this.isBuilding) this.uses.noteAlone(this.#keyspace.clock);
+    if (isReadable && !this.isBuilding) this.uses.note(this.#keyspace.clock);
     if (this.#costly.size > 0) this.#costly.delete(key);
     if (!isReadable) this.#largeFields.forget(id);
     this.#failures.set(id, verdict === 'too large' ? 3 : 0);

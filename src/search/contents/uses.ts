@@ -1,10 +1,10 @@
 import { refuse } from '../errors.ts';
 
+export const EXPIRING = 'TRYAGAIN the index has been unused for its lifetime, and may be dropped';
+
 /** When an index was last used on this node, by the log's clock. A temporary index lives on by that. */
 export class Uses {
   last = 0;
-  /** The last use that other groups have not had too. */
-  lastAlone = 0;
   /**
    * Only on a leader. `due`: its time has run out, and new commands on it wait. `ended`: the entry that drops
    * it is appended, so no use can renew it.
@@ -13,17 +13,10 @@ export class Uses {
 
   /** For a read that was admitted a whole lifetime before it runs. Later ones wait for the drop. */
   requireRenewable(): void {
-    if (this.phase === 'ended')
-      refuse('TRYAGAIN the index has been unused for its lifetime, and is being dropped');
+    if (this.phase === 'ended') refuse(EXPIRING);
   }
 
-  /** A command on its contents, which reaches all groups. */
-  noteShared(time: number): void {
+  note(time: number): void {
     this.last = Math.max(this.last, time);
-  }
-
-  noteAlone(time: number): void {
-    this.noteShared(time);
-    this.lastAlone = Math.max(this.lastAlone, time);
   }
 }

@@ -3,6 +3,7 @@ import { programOf } from '../../commands/scripting/calls.ts';
 import { hasIndexes } from '../../commands/search/catalog.ts';
 import type { IndexRequest } from '../../commands/search/declare.ts';
 import { isTemporary } from '../../commands/search/definition-commands.ts';
+import { isMarkedIdle } from '../../commands/search/expired.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
@@ -10,6 +11,7 @@ import { ErrorReply, isError } from '../../resp/reply.ts';
 import type { Build } from '../../search/contents/builds.ts';
 import { indexesOf } from '../../search/contents/indexes.ts';
 import type { SearchIndex } from '../../search/contents/search-index.ts';
+import { EXPIRING } from '../../search/contents/uses.ts';
 import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
 import type { Evictor } from '../eviction/evictor.ts';
 import { lockWaitTime } from '../groups/cross-group/lock-queue.ts';
@@ -86,15 +88,20 @@ export class Indexer {
     // A refused command has made no entry.
     this.#definedAt = Math.min(this.#definedAt, replica.raft.last);
     const after = Math.min(last?.after ?? this.#definedAt, this.#definedAt);
-    if (!this.#mustWait(replica, calls, after)) {
-      for (const one of calls)
-        namedIndex(replica.keyspace, one)?.uses.noteShared(replica.clock.read());
+    const isMarked = calls.some((one) => meetsMark(replica.keyspace, one));
+    const mustWait = this.#mustWait(replica, calls, after);
+    // The leader lifts a mark only for an index that is in use.
+    if (isMarked || !mustWait)
+      for (const one of calls) namedIndex(replica.keyspace, one)?.uses.note(replica.clock.read());
+    if (!mustWait) {
       if (calls.some(defines)) this.#definedAt = replica.raft.last + 1;
       return null;
     }
     const timeout = calls.reduce(shorterWait, lockWaitTime(this.#host.settings));
-    const building = new ErrorReply(
-      `LOADING the index is being built, with ${backlogFor(replica, calls, 0)} keys to go. Try again later`,
+    const overdue = new ErrorReply(
+      isMarked
+        ? EXPIRING
+        : `LOADING the index is being built, with ${backlogFor(replica, calls, 0)} keys to go. Try again later`,
     );
     return {
       kind: 'wait',
@@ -102,7 +109,7 @@ export class Indexer {
       after,
       isOver: () => !replica.servesReads || !this.#mustWait(replica, calls, after),
       hasExpired: (waited) => waited >= timeout,
-      error: this.#host.facts.memory.isExhausted ? NO_ROOM : building,
+      error: this.#host.facts.memory.isExhausted ? NO_ROOM : overdue,
     };
   }
 
@@ -226,8 +233,15 @@ function namedIndex(keyspace: Keyspace, call: Call): SearchIndex | undefined {
   return name === undefined ? undefined : indexesOf(keyspace).find(name);
 }
 
-/** Whether it could use a temporary index whose end the leader is deciding. Any script could. */
+/** Whether it is for this group alone, which has agreed that its index may expire. */
+function meetsMark(keyspace: Keyspace, call: Call): boolean {
+  const index = call.command.usesIndex === 'definition' ? namedIndex(keyspace, call) : undefined;
+  return index !== undefined && isMarkedIdle(keyspace, index.name);
+}
+
+/** Whether it could use an index whose end is being decided. On the deciding leader, any script could. */
 function meetsExpiry(keyspace: Keyspace, call: Call): boolean {
+  if (meetsMark(keyspace, call)) return true;
   if (call.command.usesIndex === undefined && call.command.runsOthers !== true) return false;
   const isEnding = (index?: SearchIndex): boolean => (index?.uses.phase ?? 'living') !== 'living';
   return nameIn(call) === undefined

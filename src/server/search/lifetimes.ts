@@ -1,42 +1,17 @@
-import { MAX_NAME_BYTES } from '../../commands/search/catalog.ts';
-import { idleUpTo } from '../../commands/search/expired.ts';
-import { expireIndex, markIdle } from '../../commands/search/expiry-commands.ts';
+import { isMarkedIdle } from '../../commands/search/expired.ts';
+import { expireIndex } from '../../commands/search/expiry-commands.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
-import { isError, type Reply } from '../../resp/reply.ts';
 import { indexesOf } from '../../search/contents/indexes.ts';
 import type { SearchIndex } from '../../search/contents/search-index.ts';
 import type { Uses } from '../../search/contents/uses.ts';
-import { UNKNOWN_INDEX } from '../../search/errors.ts';
 import { definedAt } from '../../search/unscanned.ts';
-import type { OwnCommands } from '../node/own-commands.ts';
 import type { Shared } from '../node/shared.ts';
+import { Agreement, type AgreementHost } from './agreement.ts';
 import { BATCH_KEYS } from './dropping.ts';
-import { mayDelete, Sweeper, type SweeperHost } from './sweeper.ts';
+import { mayDelete, Sweeper } from './sweeper.ts';
 
-/** Milliseconds that another group has to tell of a use. */
-const GRACE = 1000;
-/** It tells at most so many times in a lifetime. */
-const REPORTS = 4;
-/** No index or alias can have this name. */
-const NO_NAME: string = '-'.repeat(MAX_NAME_BYTES + 1);
-
-interface LifetimesHost extends SweeperHost, Pick<Shared, 'waiting'> {
-  readonly own: OwnCommands;
-}
-
-interface Watch {
-  /** Whether this group decides when the index expires. */
-  readonly decides: boolean;
-  /** When it last told the other groups of a use. */
-  toldAt: number;
-  /** When all groups have last answered it. */
-  reachedAt: number;
-  /** A command of its own is under way. */
-  isBusy: boolean;
-  /** Its last entry that has marked the index as idle, or as used. */
-  markedAt: number;
-}
+interface LifetimesHost extends AgreementHost, Pick<Shared, 'waiting'> {}
 
 /** The end of an index, during which commands on it wait. */
 interface Ending {
@@ -53,19 +28,22 @@ interface Ending {
 export class Lifetimes {
   readonly #host: LifetimesHost;
   readonly #sweeper: Sweeper;
-  #watches: WeakMap<Uses, Watch> = new WeakMap();
+  readonly #agreement: Agreement;
+  /** The indexes whose timers this leader has started. */
+  #timed: WeakSet<Uses> = new WeakSet();
   readonly #endings: Map<SearchIndex, Ending> = new Map();
 
   constructor(host: LifetimesHost) {
     this.#host = host;
     this.#sweeper = new Sweeper(host);
+    this.#agreement = new Agreement(host, (replica, index) => this.#timeLeft(replica, index));
     host.events.memberTick.add((replica) => this.#look(replica));
     host.events.turnEnded.add((replica) => this.#advance(replica));
     host.events.leadershipChanged.add(() => this.#forget());
   }
 
   #forget(): void {
-    this.#watches = new WeakMap();
+    this.#timed = new WeakSet();
     for (const index of this.#endings.keys()) this.#release(index);
   }
 
@@ -76,78 +54,41 @@ export class Lifetimes {
   }
 
   #look(replica: Replica): void {
-    const { keyspace, clock } = replica;
+    const { keyspace } = replica;
     // A copy's indexes go when those of its source do.
     if (!replica.servesReads || keyspace.isFollowing || keyspace.isImporting) {
       this.#forget();
       return;
     }
     for (const index of indexesOf(keyspace).present()) {
-      const { lifetime } = index.schema;
-      if (lifetime === null || index.uses.phase !== 'living') continue;
+      if (index.schema.lifetime === null || index.uses.phase !== 'living') continue;
       // It may not have followed the catalog yet.
-      if (indexesOf(keyspace).find(index.name) === index)
-        this.#check(replica, index, lifetime, clock.read());
+      if (indexesOf(keyspace).find(index.name) === index) this.#check(replica, index);
     }
     this.#advance(replica);
   }
 
-  #check(replica: Replica, index: SearchIndex, lifetime: number, now: number): void {
-    const { uses } = index;
-    const { slots } = replica.keyspace;
-    let watch = this.#watches.get(uses);
-    const decides = slots?.serves(0) !== false;
-    if (watch?.decides !== decides) {
-      watch = { decides, toldAt: 0, reachedAt: 0, isBusy: false, markedAt: 0 };
-      this.#watches.set(uses, watch);
-      uses.noteAlone(now);
-    }
+  #timeLeft({ clock }: Replica, { uses, schema, isBuilding }: SearchIndex): number {
+    const now = clock.read();
     // Searches wait for a build, and only count once they run.
-    if (index.isBuilding) uses.noteAlone(now);
-    const isAlone = slots?.servesAll !== false;
-    if (!isAlone && uses.lastAlone > watch.toldAt && now >= watch.toldAt + lifetime / REPORTS)
-      this.#tell(index, watch, now);
-    if (!mayDelete(this.#host, replica) || index.changedKeys > 0) return;
-    const end = uses.last + lifetime;
-    this.#mark(replica, index, watch, !decides && now >= end);
-    if (!decides || now < end) return;
-    if (!isAlone && watch.reachedAt < end) this.#reach(replica, watch);
-    else if (isAlone || now >= watch.reachedAt + GRACE) {
-      uses.phase = 'due';
-      this.#endings.set(index, { lastUse: uses.last, entry: replica.raft.last });
-    }
+    if (isBuilding || !this.#timed.has(uses)) uses.note(now);
+    this.#timed.add(uses);
+    return uses.last + (schema.lifetime ?? Number.POSITIVE_INFINITY) - now;
   }
 
-  /** FT.INFO reaches all groups, and is a use in each. */
-  #tell({ name }: SearchIndex, watch: Watch, now: number): void {
-    this.#askAll(watch, name, (reply) => {
-      if (!isError(reply)) watch.toldAt = now;
-    });
+  #check(replica: Replica, index: SearchIndex): void {
+    const isInUse = this.#timeLeft(replica, index) > 0;
+    if (!mayDelete(this.#host, replica)) return;
+    if (isInUse) {
+      if (isMarkedIdle(replica.keyspace, index.name)) this.#agreement.withdraw(replica, index);
+    } else if (decides(replica) && index.changedKeys === 0)
+      this.#agreement.ask(replica, index, () => this.#beginEnd(replica, index));
   }
 
-  /** A group that is out of reach cannot tell of its uses. Asking for no index is no use. */
-  #reach({ clock }: Replica, watch: Watch): void {
-    this.#askAll(watch, NO_NAME, (reply) => {
-      if (isError(reply) && reply.text === UNKNOWN_INDEX) watch.reachedAt = clock.read();
-    });
-  }
-
-  #askAll(watch: Watch, name: string, done: (reply: Reply) => void): void {
-    if (watch.isBusy) return;
-    watch.isBusy = true;
-    this.#host.own.run(['ft.info', name], (reply) => {
-      watch.isBusy = false;
-      done(reply);
-    });
-  }
-
-  /** The mark says which documents go when this group hears that the index has gone. */
-  #mark(replica: Replica, { name }: SearchIndex, watch: Watch, isIdle: boolean): void {
-    const { keyspace, applied, appender } = replica;
-    if (applied < watch.markedAt || isIdle === idleUpTo(keyspace, name) > 0) return;
-    const words = [markIdle.name, name, `${definedAt(keyspace, name)}`, `${isIdle ? applied : 0}`];
-    watch.markedAt = appender.own(Args.of(words));
-    replica.touch();
+  #beginEnd(replica: Replica, index: SearchIndex): void {
+    index.uses.phase = 'due';
+    this.#endings.set(index, { lastUse: index.uses.last, entry: replica.raft.last });
+    replica.turns.request();
   }
 
   /** The entries that were under way at the decision may have used the index. */
@@ -159,6 +100,7 @@ export class Lifetimes {
         uses.phase === 'due' &&
         uses.last === ending.lastUse &&
         index.changedKeys === 0 &&
+        decides(replica) &&
         indexesOf(replica.keyspace).find(name) === index;
       if (isUnused && mayDelete(this.#host, replica)) ending.entry = this.#expire(replica, index);
       else this.#release(index);
@@ -176,4 +118,8 @@ export class Lifetimes {
     const documents = Array.from(keys.firstWhere(keys.size, isVisible), (id) => keys.text(id));
     return this.#sweeper.send(replica, { name, upTo: applied }, documents, true);
   }
+}
+
+function decides({ keyspace }: Replica): boolean {
+  return keyspace.slots?.serves(0) !== false;
 }

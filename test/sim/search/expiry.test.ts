@@ -110,10 +110,10 @@ t.test('no group deletes a write of the last moment', async (t) => {
   const names = Array.from({ length: 30 }, (_, i) => `${i}`);
   const create = (i) => `FT.CREATE ${i} PREFIX 1 ${i}: TEMPORARY 2 SCHEMA t TAG`;
   say(client, ...names.flatMap((i) => [`HSET ${i}: t x`, create(i)]));
-  pass(s.groups[0], 2800);
+  pass(s.groups[0], 1800);
   for (const i of names) {
     say(client, `HSET ${i}: t y`);
-    pass(s.groups[0], 50);
+    pass(s.groups[0], 30);
   }
   t.ok(say(client, 'FT._LIST').length < names.length, 'some came too late');
   t.equal(say(client, 'DBSIZE'), names.length);

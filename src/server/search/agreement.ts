@@ -1,0 +1,168 @@
+import { fanOut } from '../../client/fan-out.ts';
+import { stampOf } from '../../commands/definitions/stamps.ts';
+import { indexLife } from '../../commands/search/births.ts';
+import { isMarkedIdle } from '../../commands/search/expired.ts';
+import { markIdle } from '../../commands/search/expiry-commands.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { Args } from '../../resp/args.ts';
+import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
+import { indexesOf } from '../../search/contents/indexes.ts';
+import type { SearchIndex } from '../../search/contents/search-index.ts';
+import type { Uses } from '../../search/contents/uses.ts';
+import { UNKNOWN_INDEX } from '../../search/errors.ts';
+import { INDEX } from '../../search/item-names.ts';
+import { definedAt } from '../../search/unscanned.ts';
+import type { Calls } from '../groups/calls/calls.ts';
+import { otherGroups } from '../groups/definitions/definitions.ts';
+import type { Done } from '../groups/host.ts';
+import type { Requests } from '../groups/requests.ts';
+import type { OwnCommands } from '../node/own-commands.ts';
+import { lifeIn } from './cursors.ts';
+import { mayDelete, type SweeperHost } from './sweeper.ts';
+
+/** A group answers with the milliseconds after which it wants to be asked again. */
+const AGREED = 0;
+const SOON = 1;
+const LATER = 1000;
+/** Indexes with calls under way. Other calls share the connections. */
+const MAX_BUSY = 64;
+
+export interface AgreementHost extends SweeperHost {
+  readonly own: OwnCommands;
+  readonly groups: { readonly calls: Calls; readonly requests: Requests };
+}
+
+/** What this leader has said about one index in its term. */
+interface Exchange {
+  isBusy: boolean;
+  /** It does not ask the other groups before this time. */
+  askAt: number;
+  /** Its last entry that has set or lifted the mark. */
+  markEntry: number;
+  /** The index's last use when it set the mark; -1 if it has set none. */
+  markedUse: number;
+}
+
+/** Milliseconds until this group has not used the index for its lifetime. */
+type TimeLeft = (replica: Replica, index: SearchIndex) => number;
+
+/**
+ * A temporary index expires only if all groups agree. A group agrees by marking the index as idle in its log.
+ * It lifts the mark only after the deciding group has renewed the index. See `search/SPEC.md`.
+ */
+export class Agreement {
+  readonly #host: AgreementHost;
+  readonly #timeLeft: TimeLeft;
+  #exchanges: WeakMap<Uses, Exchange> = new WeakMap();
+  #busy = 0;
+
+  constructor(host: AgreementHost, timeLeft: TimeLeft) {
+    this.#host = host;
+    this.#timeLeft = timeLeft;
+    const { requests } = host.groups;
+    requests.add('IDLE', 'group', 3, (args, done) =>
+      done(this.#answer(args.string(1), args.string(2))),
+    );
+    requests.add('USED', 'group', 2, (args, done) => this.#renew(args.string(1), done));
+    host.events.leadershipChanged.add(() => {
+      this.#exchanges = new WeakMap();
+    });
+  }
+
+  /** In the deciding group. Calls `agreed` if all others agree and the index has not been used since. */
+  ask(replica: Replica, index: SearchIndex, agreed: () => void): void {
+    const { keyspace, clock } = replica;
+    const { name, uses } = index;
+    const others = keyspace.slots === null ? [] : otherGroups(keyspace.slots.state);
+    if (others.length === 0) {
+      agreed();
+      return;
+    }
+    const exchange = this.#exchangeOf(index);
+    if (clock.read() < exchange.askAt) return;
+    const lastUse = uses.last;
+    const stamp = stampOf(keyspace, INDEX + name);
+    const groups = others.map(({ id }) => id);
+    this.#call(index, groups, ['IDLE', name, stamp], (replies) => {
+      const wait = Math.max(...replies.map((one) => (isError(one) ? LATER : Number(one))));
+      exchange.askAt = clock.read() + wait;
+      const isSame = uses.last === lastUse && stampOf(keyspace, INDEX + name) === stamp;
+      if (wait === AGREED && isSame) agreed();
+    });
+  }
+
+  /** This group has used an index that it had marked. */
+  withdraw(replica: Replica, index: SearchIndex): void {
+    if (replica.applied < this.#exchangeOf(index).markEntry) return;
+    const { slots } = replica.keyspace;
+    const decider = slots?.serves(0) === false ? slots.destination(0) : undefined;
+    this.#call(index, decider === undefined ? [] : [decider], ['USED', index.name], (replies) => {
+      if (!replies.some(isError) && mayDelete(this.#host, replica)) this.#mark(replica, index, 0);
+    });
+  }
+
+  /** `stamp` names the definition, since groups hear of a new one at different times. */
+  #answer(name: string, stamp: string): number {
+    const { replica } = this.#host.node;
+    if (replica === null || !mayDelete(this.#host, replica)) return LATER;
+    const { keyspace, applied } = replica;
+    const index = indexesOf(keyspace).find(name);
+    if (index === undefined || stamp === '' || stampOf(keyspace, INDEX + name) !== stamp)
+      return LATER;
+    const left = this.#timeLeft(replica, index);
+    if (left > 0) return Number.isFinite(left) ? Math.ceil(left) : LATER;
+    const { isBusy, markEntry, markedUse } = this.#exchangeOf(index);
+    if (isBusy || applied < markEntry || index.changedKeys > 0) return SOON;
+    if (markedUse === index.uses.last && isMarkedIdle(keyspace, name)) return AGREED;
+    this.#mark(replica, index, applied);
+    return SOON;
+  }
+
+  /** This is an ordinary read, so it waits while the index is dropped, and a former leader fails it. */
+  #renew(name: string, done: Done): void {
+    this.#host.own.run([indexLife.name, name], (reply) => {
+      if (isError(reply)) done(reply);
+      else done(lifeIn(reply).birth < 0 ? new ErrorReply(UNKNOWN_INDEX) : OK);
+    });
+  }
+
+  /** `upTo` is the last entry whose documents may go. 0 lifts the mark. */
+  #mark(replica: Replica, index: SearchIndex, upTo: number): void {
+    const { name, uses } = index;
+    const words = [markIdle.name, name, `${definedAt(replica.keyspace, name)}`, `${upTo}`];
+    const exchange = this.#exchangeOf(index);
+    exchange.markEntry = replica.appender.own(Args.of(words));
+    exchange.markedUse = upTo === 0 ? -1 : uses.last;
+    replica.touch();
+  }
+
+  /** Does nothing while too many calls are under way. The replies count only in the present term. */
+  #call(
+    index: SearchIndex,
+    groups: readonly string[],
+    [request, ...words]: readonly [string, ...string[]],
+    then: (replies: readonly Reply[]) => void,
+  ): void {
+    const exchange = this.#exchangeOf(index);
+    if (exchange.isBusy || this.#busy >= MAX_BUSY) return;
+    exchange.isBusy = true;
+    this.#busy++;
+    const { calls } = this.#host.groups;
+    const send = (group: string, done: Done): void =>
+      calls.toGroup(group, ['RAFT.SLOTS', request, group, ...words], done, 'definitions');
+    fanOut(groups, send, (replies) => {
+      exchange.isBusy = false;
+      this.#busy--;
+      if (this.#exchanges.get(index.uses) === exchange) then([...replies.values()]);
+    });
+  }
+
+  #exchangeOf({ uses }: SearchIndex): Exchange {
+    let exchange = this.#exchanges.get(uses);
+    if (exchange === undefined) {
+      exchange = { isBusy: false, askAt: 0, markEntry: 0, markedUse: -1 };
+      this.#exchanges.set(uses, exchange);
+    }
+    return exchange;
+  }
+}
