@@ -13,12 +13,14 @@ import { UNKNOWN_INDEX } from '../../search/errors.ts';
 import { INDEX } from '../../search/item-names.ts';
 import { definedAt } from '../../search/unscanned.ts';
 import type { Calls } from '../groups/calls/calls.ts';
+import { holdersOf } from '../groups/cross-group/plan.ts';
 import { otherGroups } from '../groups/definitions/definitions.ts';
 import type { Done } from '../groups/host.ts';
 import type { Requests } from '../groups/requests.ts';
+import type { SlotStore } from '../groups/slot-store.ts';
 import type { OwnCommands } from '../node/own-commands.ts';
 import { lifeIn } from './cursors.ts';
-import { mayDelete, type SweeperHost } from './sweeper.ts';
+import { mayDelete, type Sweeper, type SweeperHost } from './sweeper.ts';
 
 /** A group answers with the milliseconds after which it wants to be asked again. */
 const AGREED = 0;
@@ -29,7 +31,11 @@ const MAX_BUSY = 64;
 
 export interface AgreementHost extends SweeperHost {
   readonly own: OwnCommands;
-  readonly groups: { readonly calls: Calls; readonly requests: Requests };
+  readonly groups: {
+    readonly calls: Calls;
+    readonly requests: Requests;
+    readonly store: SlotStore;
+  };
 }
 
 /** What this leader has said about one index in its term. */
@@ -37,6 +43,8 @@ interface Exchange {
   isBusy: boolean;
   /** It does not ask the other groups before this time. */
   askAt: number;
+  /** The index's last use when all of them have called it idle, or -1. From then on it asks for marks. */
+  marksFor: number;
   /** Its last entry that has set or lifted the mark. */
   markEntry: number;
   /** The index's last use when it set the mark; -1 if it has set none. */
@@ -52,16 +60,18 @@ type TimeLeft = (replica: Replica, index: SearchIndex) => number;
  */
 export class Agreement {
   readonly #host: AgreementHost;
+  readonly #sweeper: Sweeper;
   readonly #timeLeft: TimeLeft;
   #exchanges: WeakMap<Uses, Exchange> = new WeakMap();
   #busy = 0;
 
-  constructor(host: AgreementHost, timeLeft: TimeLeft) {
+  constructor(host: AgreementHost, sweeper: Sweeper, timeLeft: TimeLeft) {
     this.#host = host;
+    this.#sweeper = sweeper;
     this.#timeLeft = timeLeft;
     const { requests } = host.groups;
-    requests.add('IDLE', 'group', 3, (args, done) =>
-      done(this.#answer(args.string(1), args.string(2))),
+    requests.add('IDLE', 'group', 4, (args, done) =>
+      done(this.#answer(args.string(1), args.string(2), args.is(3, 'MARK'))),
     );
     requests.add('USED', 'group', 2, (args, done) => this.#renew(args.string(1), done));
     host.events.leadershipChanged.add(() => {
@@ -73,7 +83,7 @@ export class Agreement {
   ask(replica: Replica, index: SearchIndex, agreed: () => void): void {
     const { keyspace, clock } = replica;
     const { name, uses } = index;
-    const others = keyspace.slots === null ? [] : otherGroups(keyspace.slots.state);
+    const others = this.#others(replica);
     if (others.length === 0) {
       agreed();
       return;
@@ -82,27 +92,43 @@ export class Agreement {
     if (clock.read() < exchange.askAt) return;
     const lastUse = uses.last;
     const stamp = stampOf(keyspace, INDEX + name);
-    const groups = others.map(({ id }) => id);
-    this.#call(index, groups, ['IDLE', name, stamp], (replies) => {
+    const wantsMarks = exchange.marksFor === lastUse;
+    this.#call(index, others, ['IDLE', name, stamp, wantsMarks ? 'MARK' : 'ASK'], (replies) => {
       const wait = Math.max(...replies.map((one) => (isError(one) ? LATER : Number(one))));
-      exchange.askAt = clock.read() + wait;
       const isSame = uses.last === lastUse && stampOf(keyspace, INDEX + name) === stamp;
-      if (wait === AGREED && isSame) agreed();
+      exchange.askAt = clock.read() + wait;
+      // A mark holds commands, so an index that any group still uses gets none.
+      exchange.marksFor = wait <= (wantsMarks ? SOON : AGREED) ? lastUse : -1;
+      if (wantsMarks && isSame && wait === AGREED) agreed();
     });
   }
 
-  /** This group has used an index that it had marked. */
+  /** Whether this group has used the index since it has marked it. A change of leader counts as a use. */
+  isOutdated({ keyspace }: Replica, index: SearchIndex): boolean {
+    return (
+      isMarkedIdle(keyspace, index.name) && this.#exchangeOf(index).markedUse !== index.uses.last
+    );
+  }
+
+  /** Lifts the mark, once the deciding group has renewed the index. */
   withdraw(replica: Replica, index: SearchIndex): void {
     if (replica.applied < this.#exchangeOf(index).markEntry) return;
-    const { slots } = replica.keyspace;
-    const decider = slots?.serves(0) === false ? slots.destination(0) : undefined;
-    this.#call(index, decider === undefined ? [] : [decider], ['USED', index.name], (replies) => {
+    const owner = replica.keyspace.slots?.destination(0);
+    const decider = this.#others(replica).filter((id) => id === owner);
+    this.#call(index, decider, ['USED', index.name], (replies) => {
       if (!replies.some(isError) && mayDelete(this.#host, replica)) this.#mark(replica, index, 0);
     });
   }
 
+  /** A restored group has no addresses for the holders of slots. External groups share no indexes. */
+  #others({ keyspace: { slots } }: Replica): string[] {
+    if (slots === null || this.#host.groups.store.isExternal) return [];
+    const all = new Set([...holdersOf(slots), ...otherGroups(slots.state).map(({ id }) => id)]);
+    return [...all].filter((id) => id !== slots.state.self);
+  }
+
   /** `stamp` names the definition, since groups hear of a new one at different times. */
-  #answer(name: string, stamp: string): number {
+  #answer(name: string, stamp: string, wantsMark: boolean): number {
     const { replica } = this.#host.node;
     if (replica === null || !mayDelete(this.#host, replica)) return LATER;
     const { keyspace, applied } = replica;
@@ -111,9 +137,11 @@ export class Agreement {
       return LATER;
     const left = this.#timeLeft(replica, index);
     if (left > 0) return Number.isFinite(left) ? Math.ceil(left) : LATER;
-    const { isBusy, markEntry, markedUse } = this.#exchangeOf(index);
-    if (isBusy || applied < markEntry || index.changedKeys > 0) return SOON;
-    if (markedUse === index.uses.last && isMarkedIdle(keyspace, name)) return AGREED;
+    const { isBusy, markEntry } = this.#exchangeOf(index);
+    const isSettled = !isBusy && applied >= markEntry && index.changedKeys === 0;
+    if (!isSettled || this.isOutdated(replica, index)) return SOON;
+    if (!wantsMark || isMarkedIdle(keyspace, name)) return AGREED;
+    this.#sweeper.expect(replica, index);
     this.#mark(replica, index, applied);
     return SOON;
   }
@@ -160,7 +188,7 @@ export class Agreement {
   #exchangeOf({ uses }: SearchIndex): Exchange {
     let exchange = this.#exchanges.get(uses);
     if (exchange === undefined) {
-      exchange = { isBusy: false, askAt: 0, markEntry: 0, markedUse: -1 };
+      exchange = { isBusy: false, askAt: 0, marksFor: -1, markEntry: 0, markedUse: -1 };
       this.#exchanges.set(uses, exchange);
     }
     return exchange;

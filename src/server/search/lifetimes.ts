@@ -1,4 +1,3 @@
-import { isMarkedIdle } from '../../commands/search/expired.ts';
 import { expireIndex } from '../../commands/search/expiry-commands.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
@@ -8,7 +7,6 @@ import type { Uses } from '../../search/contents/uses.ts';
 import { definedAt } from '../../search/unscanned.ts';
 import type { Shared } from '../node/shared.ts';
 import { Agreement, type AgreementHost } from './agreement.ts';
-import { BATCH_KEYS } from './dropping.ts';
 import { mayDelete, Sweeper } from './sweeper.ts';
 
 interface LifetimesHost extends AgreementHost, Pick<Shared, 'waiting'> {}
@@ -36,7 +34,9 @@ export class Lifetimes {
   constructor(host: LifetimesHost) {
     this.#host = host;
     this.#sweeper = new Sweeper(host);
-    this.#agreement = new Agreement(host, (replica, index) => this.#timeLeft(replica, index));
+    this.#agreement = new Agreement(host, this.#sweeper, (replica, index) =>
+      this.#timeLeft(replica, index),
+    );
     host.events.memberTick.add((replica) => this.#look(replica));
     host.events.turnEnded.add((replica) => this.#advance(replica));
     host.events.leadershipChanged.add(() => this.#forget());
@@ -79,10 +79,13 @@ export class Lifetimes {
   #check(replica: Replica, index: SearchIndex): void {
     const isInUse = this.#timeLeft(replica, index) > 0;
     if (!mayDelete(this.#host, replica)) return;
-    if (isInUse) {
-      if (isMarkedIdle(replica.keyspace, index.name)) this.#agreement.withdraw(replica, index);
-    } else if (decides(replica) && index.changedKeys === 0)
+    if (this.#agreement.isOutdated(replica, index)) this.#agreement.withdraw(replica, index);
+    else if (!isInUse && this.#decides(replica) && index.changedKeys === 0)
       this.#agreement.ask(replica, index, () => this.#beginEnd(replica, index));
+  }
+
+  #decides({ keyspace }: Replica): boolean {
+    return keyspace.slots?.serves(0) !== false || this.#host.groups.store.isExternal;
   }
 
   #beginEnd(replica: Replica, index: SearchIndex): void {
@@ -100,26 +103,22 @@ export class Lifetimes {
         uses.phase === 'due' &&
         uses.last === ending.lastUse &&
         index.changedKeys === 0 &&
-        decides(replica) &&
+        this.#decides(replica) &&
         indexesOf(replica.keyspace).find(name) === index;
       if (isUnused && mayDelete(this.#host, replica)) ending.entry = this.#expire(replica, index);
       else this.#release(index);
     }
   }
 
-  /** Returns its last entry. The documents of a small index need no search for them. */
-  #expire(replica: Replica, { name, uses, keys, isVisible }: SearchIndex): number {
+  /** Returns its entry. */
+  #expire(replica: Replica, index: SearchIndex): number {
     const { keyspace, applied, appender } = replica;
-    const words = [expireIndex.name, name, `${definedAt(keyspace, name)}`, `${applied}`];
-    const entry = appender.own(Args.of(words));
+    const { name, uses } = index;
+    this.#sweeper.expect(replica, index);
     uses.phase = 'ended';
     replica.touch();
-    if (keys.size > BATCH_KEYS) return entry;
-    const documents = Array.from(keys.firstWhere(keys.size, isVisible), (id) => keys.text(id));
-    return this.#sweeper.send(replica, { name, upTo: applied }, documents, true);
+    return appender.own(
+      Args.of([expireIndex.name, name, `${definedAt(keyspace, name)}`, `${applied}`]),
+    );
   }
-}
-
-function decides({ keyspace }: Replica): boolean {
-  return keyspace.slots?.serves(0) !== false;
 }

@@ -11,6 +11,7 @@ import { Args } from '../../resp/args.ts';
 import { withInitialScan } from '../../search/alter.ts';
 import { KeyScan } from '../../search/contents/key-scan.ts';
 import { SearchIndex } from '../../search/contents/search-index.ts';
+import { INDEX } from '../../search/item-names.ts';
 import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
 import type { Shared } from '../node/shared.ts';
 import { BATCH_KEYS } from './dropping.ts';
@@ -28,6 +29,12 @@ interface Pass {
   isComplete: boolean;
 }
 
+/** The documents that a small index had at this entry. They need no pass. */
+interface Known {
+  readonly upTo: number;
+  readonly keys: readonly string[];
+}
+
 /** Whether this node leads, and can append an entry that deletes keys at once. */
 export function mayDelete({ dispatcher }: SweeperHost, replica: Replica): boolean {
   const { servesReads, raft, space, keyspace } = replica;
@@ -39,10 +46,13 @@ export function mayDelete({ dispatcher }: SweeperHost, replica: Replica): boolea
 export class Sweeper {
   readonly #host: SweeperHost;
   #pass: Pass | null = null;
+  /** By the names of indexes that may soon expire. */
+  readonly #known: Map<string, Known> = new Map();
   /** The last entry that it has appended. */
   #entry = 0;
   /** The revision of the system keyspace at which this leader has found no expired index. */
   #idleAt = -1;
+  #hasWork = false;
   readonly #task: BackgroundTask = {
     name: 'expiry',
     pace: () => 'steady',
@@ -53,35 +63,56 @@ export class Sweeper {
     this.#host = host;
     host.events.memberTick.add((replica) => this.#wake(replica));
     host.events.turnEnded.add((replica) => {
-      if (this.#pass !== null) this.#wake(replica);
+      if (this.#hasWork || this.#known.size > 0) this.#wake(replica);
     });
     host.events.closing.add(() => host.world.background.cancel(this.#task));
     host.events.leadershipChanged.add(() => {
       this.#pass = null;
       this.#entry = 0;
       this.#idleAt = -1;
+      this.#hasWork = false;
+      this.#known.clear();
     });
   }
 
-  /** Appends a batch, and returns its entry. */
-  send(
-    replica: Replica,
-    { name, upTo }: Pick<Expired, 'name' | 'upTo'>,
-    keys: readonly string[],
-    isLast: boolean,
-  ): number {
+  /** Call when the index may expire as of the last applied entry, with which it is up to date. */
+  expect({ applied }: Replica, { name, keys, isVisible }: SearchIndex): void {
+    if (keys.size > BATCH_KEYS) return;
+    const documents = Array.from(keys.firstWhere(keys.size, isVisible), (id) => keys.text(id));
+    this.#known.set(name, { upTo: applied, keys: documents });
+  }
+
+  #send(replica: Replica, { name, upTo }: Expired, keys: readonly string[], isLast: boolean): void {
     const words = [sweepIndex.name, name, `${upTo}`, isLast ? 'last' : 'more', ...keys];
     this.#entry = replica.appender.own(Args.of(words));
     replica.touch();
-    return this.#entry;
+  }
+
+  /** Returns whether it has appended an entry. */
+  #sendKnown(replica: Replica, slice: Slice): boolean {
+    if (this.#known.size === 0) return false;
+    const before = this.#entry;
+    for (const expired of expiredIndexes(replica.keyspace)) {
+      const known = this.#known.get(expired.name);
+      if (known?.upTo !== expired.upTo) continue;
+      this.#known.delete(expired.name);
+      this.#send(replica, expired, known.keys, true);
+      if (slice.isOver()) break;
+    }
+    return this.#entry !== before;
   }
 
   #isDue(replica: Replica): boolean {
     const { keyspace, applied } = replica;
-    if (keyspace.programs.revision === this.#idleAt) return false;
+    const { programs } = keyspace;
+    if (programs.revision === this.#idleAt) return false;
     if (!mayDelete(this.#host, replica) || applied < this.#entry) return false;
-    if (hasExpired(keyspace)) return true;
-    this.#idleAt = keyspace.programs.revision;
+    this.#hasWork = hasExpired(keyspace);
+    if (this.#hasWork) return true;
+    this.#idleAt = programs.revision;
+    this.#pass = null;
+    for (const name of this.#known.keys())
+      if (!programs.has(INDEX + name)) this.#known.delete(name);
     return false;
   }
 
@@ -91,7 +122,7 @@ export class Sweeper {
 
   /** Returns whether it wants another slice. */
   #run(replica: Replica, slice: Slice): boolean {
-    if (!this.#isDue(replica)) return false;
+    if (!this.#isDue(replica) || this.#sendKnown(replica, slice)) return false;
     const { keyspace } = replica;
     const db = keyspace.database(0);
     this.#pass ??= {
@@ -107,7 +138,7 @@ export class Sweeper {
     if (scan.left > 0 && pass.sent.length === 0) return true;
     if (scan.left === 0) this.#pass = null;
     if (pass.sent.length > 0 || pass.isComplete)
-      this.send(replica, expired, pass.sent, scan.left === 0 && pass.isComplete);
+      this.#send(replica, expired, pass.sent, scan.left === 0 && pass.isComplete);
     return false;
   }
 }
