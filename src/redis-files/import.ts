@@ -9,6 +9,7 @@ import { type Contents, RdbCheck, type Target } from './check.ts';
 import type { InputFile } from './input.ts';
 import { catalogPieces, type KeyCounts, ONE_GROUP, piecesOf, type RoutedPiece } from './pieces.ts';
 import { FileProblem, type Leniency, placeText, printable } from './problem.ts';
+import { applyProducerField, PRODUCERS_FIELD } from './producer-fields.ts';
 import { isRdbHeader, RdbReader } from './rdb-reader.ts';
 import { Replay } from './replay.ts';
 import { NO_TIME, Scratch } from './scratch.ts';
@@ -233,14 +234,21 @@ export class Import {
 
   /** Returns the window behind the RDB data. */
   *#loadBase(file: InputFile, scratch: Scratch, skipped: SkippedList): Steps<Window> {
+    const fields: (readonly [db: number, field: string])[] = [];
     const reader = new RdbReader(file.source(), {
       ...this.#quiet,
       onSkip: (one) => skipped.apply({ kind: 'add', ...one }),
+      onProducers: (db, field) => fields.push([db, field]),
     });
     for (const piece of piecesOf(reader, ONE_GROUP)) {
       scratch.begin(0, NO_TIME);
       const problem = new PieceLoader(scratch, scratch.table, piece).load();
       if (problem !== null) throw new FileProblem(`${file.path} holds ${printable(problem)}`);
+      yield reader.window.offset / this.bytes;
+    }
+    for (const [db, field] of fields) {
+      if (db >= scratch.keyspace.count || !applyProducerField(scratch, db, field))
+        throw new FileProblem(`${file.path} holds a malformed field ${PRODUCERS_FIELD}`);
       yield reader.window.offset / this.bytes;
     }
     return reader.window;

@@ -21,6 +21,8 @@ export interface Leniency {
   readonly onSkip?: (skipped: Skipped, what: string) => void;
   /** Search indexes are left out, without a warning. */
   readonly ignoresIndexes?: boolean;
+  /** Hears of each field of `producer-fields.ts`. Absent: they are left out. */
+  readonly onProducers?: (db: number, field: string) => void;
   /** The feature level of the cluster that gets the data. Absent: the newest. */
   readonly level?: FeatureLevel;
   readonly warn: (text: string) => void;

@@ -44,6 +44,7 @@ import {
   placeText,
   unsupported,
 } from './problem.ts';
+import { PRODUCERS_FIELD } from './producer-fields.ts';
 import { FileCatalog, OTHER_SEARCH_DATA, REDISEARCH } from './search/file-catalog.ts';
 import { type ByteSource, Window } from './window.ts';
 
@@ -266,7 +267,8 @@ export class RdbReader {
     const reader = new Reader(window.buffer, window.mark + 1, window.at, new Allowance());
     const name = nameBytes < MAX_AUX_BYTES ? reader.text() : '';
     if (name === NOTE_NAME) this.catalog.takeNote(reader.text(), this.place);
-    if (name === NOTE_NAME || !isShort) return;
+    if (name === PRODUCERS_FIELD) this.#leniency.onProducers?.(this.db, reader.text());
+    if (name === NOTE_NAME || name === PRODUCERS_FIELD || !isShort) return;
     const number = Math.max(0, Number.parseInt(reader.text(), 10) || 0);
     if (name === 'repl-stream-db') this.streamDb = number;
     else if (name === 'ctime') this.time = number;

@@ -53,7 +53,7 @@ function wordsOf(key: string, { facts, forget, remember }: Note): string[] {
   return ['XACK', key, PREFIX + note, '0-0'];
 }
 
-function* notesOfAll(key: string, producers: Producers): Generator<string[], void> {
+export function* notesOfAll(key: string, producers: Producers): Generator<string[], void> {
   const receipts = [...producers.from(0)];
   for (let at = 0; at === 0 || at < receipts.length; at += RECEIPTS_OF_A_NOTE) {
     const remember = receipts.slice(at, at + RECEIPTS_OF_A_NOTE);

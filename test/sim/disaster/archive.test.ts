@@ -282,3 +282,20 @@ for (const sizes of [[1], [1, 1]]) {
     },
   );
 }
+
+for (const sizes of [[1], [1, 1]])
+  t.test(`the base of ${sizes.length} groups has the ids of idempotent producers`, async (t) => {
+    const { sites, source, pass, archive } = start(sizes);
+    await pass(3000);
+    const add = (key, i) => ['XADD', key, 'IDMP', `p${i % 30}`, i, '*', 'n', i];
+    // The first stream needs two fields.
+    sites.write(
+      ...Array.from({ length: 1200 }, (_, i) => add('12 a', i)),
+      add('b', 0),
+      add('a', 0),
+    );
+    const tool = await archive('all', source.nodes[0]);
+    await pass(3000);
+    t.equal(tool.restored().database(0).peek('12 a').producers.size, 1200);
+    t.same(contentOf(tool.restored()), contentOfAll(source));
+  });

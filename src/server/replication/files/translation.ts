@@ -18,6 +18,7 @@ import { textOf } from '../../../keyspace/string/value.ts';
 import type { KeyHash } from '../../../keyspace/tables/key-hash.ts';
 import { isString, type Value } from '../../../keyspace/value.ts';
 import { decodeValue, Reference } from '../../../keyspace/value-codec.ts';
+import { writeProducerFields } from '../../../redis-files/producer-fields.ts';
 import { MAX_HELD_BYTES } from '../../../redis-files/window.ts';
 import type { StoredMeta } from '../../../replica/snapshot/store/meta.ts';
 import { recordRange } from '../../../replica/snapshot/store/record.ts';
@@ -98,8 +99,8 @@ export class Translation {
     let selected = -1;
     let count = 0;
     let forgetful = 0;
-    function* rest(slices: Iterable<void>): Translating<void> {
-      for (const _ of slices) yield writer.take();
+    function* rest(...parts: Iterable<void>[]): Translating<void> {
+      for (const slices of parts) for (const _ of slices) yield writer.take();
       if (writer.size >= SLICE_BYTES) yield writer.take();
     }
     const visit: Visit = (saved) => {
@@ -112,16 +113,22 @@ export class Translation {
         selected = saved.db;
       }
       count++;
-      if (saved.value instanceof Stream && saved.value.producers !== undefined) forgetful++;
       const slices = encodeRecord(saved, version, writer);
+      const producers = saved.value instanceof Stream ? saved.value.producers : undefined;
+      if (producers !== undefined && version !== RDB_VERSION_8_8) {
+        forgetful++;
+        return rest(slices ?? [], writeProducerFields(saved.key, producers, writer));
+      }
       return slices === null && writer.size < SLICE_BYTES ? null : rest(slices ?? []);
     };
     const isServed = (key: string, db: number): boolean =>
       this.slots?.serves(this.slots.slotOf(db, key)) ?? true;
     yield* this.#walk(this.#stored.meta.keyspace.databases, isServed, visit);
     if (writer.size > 0) yield writer.take();
-    if (forgetful > 0 && version !== RDB_VERSION_8_8)
-      log?.(`RDB version ${version} lacks what ${forgetful} of the streams remember for XADD IDMP`);
+    if (forgetful > 0)
+      log?.(
+        `in RDB version ${version}, only an archive keeps what ${forgetful} of the streams remember for XADD IDMP`,
+      );
     return count;
   }
 
