@@ -11,6 +11,9 @@ export class Uses {
    */
   phase: 'living' | 'due' | 'ended' = 'living';
 
+  /** The last entry that this node has appended to set or lift its group's mark. */
+  markEntry = 0;
+
   /** For a read that was admitted a whole lifetime before it runs. Later ones wait for the drop. */
   requireRenewable(): void {
     if (this.phase === 'ended') refuse(EXPIRING);

@@ -45,14 +45,17 @@ interface Exchange {
   askAt: number;
   /** The index's last use when all of them have called it idle, or -1. From then on it asks for marks. */
   marksFor: number;
-  /** Its last entry that has set or lifted the mark. */
-  markEntry: number;
   /** The index's last use when it set the mark; -1 if it has set none. */
   markedUse: number;
 }
 
 /** Milliseconds until this group has not used the index for its lifetime. */
 type TimeLeft = (replica: Replica, index: SearchIndex) => number;
+
+/** Whether an entry that sets or lifts the mark is under way. One of an earlier term may be lost. */
+export function isMarking({ applied, raft }: Replica, { uses }: SearchIndex): boolean {
+  return applied < Math.min(uses.markEntry, raft.last);
+}
 
 /**
  * A temporary index expires only if all groups agree. A group agrees by marking the index as idle in its log.
@@ -112,7 +115,7 @@ export class Agreement {
 
   /** Lifts the mark, once the deciding group has renewed the index. */
   withdraw(replica: Replica, index: SearchIndex): void {
-    if (replica.applied < this.#exchangeOf(index).markEntry) return;
+    if (isMarking(replica, index)) return;
     const owner = replica.keyspace.slots?.destination(0);
     const decider = this.#others(replica).filter((id) => id === owner);
     this.#call(index, decider, ['USED', index.name], (replies) => {
@@ -137,8 +140,8 @@ export class Agreement {
       return LATER;
     const left = this.#timeLeft(replica, index);
     if (left > 0) return Number.isFinite(left) ? Math.ceil(left) : LATER;
-    const { isBusy, markEntry } = this.#exchangeOf(index);
-    const isSettled = !isBusy && applied >= markEntry && index.changedKeys === 0;
+    const { isBusy } = this.#exchangeOf(index);
+    const isSettled = !isBusy && !isMarking(replica, index) && index.changedKeys === 0;
     if (!isSettled || this.isOutdated(replica, index)) return SOON;
     if (!wantsMark || isMarkedIdle(keyspace, name)) return AGREED;
     this.#sweeper.expect(replica, index);
@@ -158,9 +161,8 @@ export class Agreement {
   #mark(replica: Replica, index: SearchIndex, upTo: number): void {
     const { name, uses } = index;
     const words = [markIdle.name, name, `${definedAt(replica.keyspace, name)}`, `${upTo}`];
-    const exchange = this.#exchangeOf(index);
-    exchange.markEntry = replica.appender.own(Args.of(words));
-    exchange.markedUse = upTo === 0 ? -1 : uses.last;
+    uses.markEntry = replica.appender.own(Args.of(words));
+    this.#exchangeOf(index).markedUse = upTo === 0 ? -1 : uses.last;
     replica.touch();
   }
 
@@ -188,7 +190,7 @@ export class Agreement {
   #exchangeOf({ uses }: SearchIndex): Exchange {
     let exchange = this.#exchanges.get(uses);
     if (exchange === undefined) {
-      exchange = { isBusy: false, askAt: 0, marksFor: -1, markEntry: 0, markedUse: -1 };
+      exchange = { isBusy: false, askAt: 0, marksFor: -1, markedUse: -1 };
       this.#exchanges.set(uses, exchange);
     }
     return exchange;

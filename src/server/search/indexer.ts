@@ -17,6 +17,7 @@ import type { Evictor } from '../eviction/evictor.ts';
 import { lockWaitTime } from '../groups/cross-group/lock-queue.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Wait } from '../session/wait.ts';
+import { isMarking } from './agreement.ts';
 
 /** A search works off a backlog of so many keys itself. With more changed ones, writes wait. */
 const SMALL_BACKLOG = 200;
@@ -88,7 +89,7 @@ export class Indexer {
     // A refused command has made no entry.
     this.#definedAt = Math.min(this.#definedAt, replica.raft.last);
     const after = Math.min(last?.after ?? this.#definedAt, this.#definedAt);
-    const isMarked = calls.some((one) => meetsMark(replica.keyspace, one));
+    const isMarked = calls.some((one) => meetsMark(replica, one));
     const mustWait = this.#mustWait(replica, calls, after);
     // The leader lifts a mark only for an index that is in use.
     if (isMarked || !mustWait)
@@ -115,7 +116,7 @@ export class Indexer {
 
   #mustWait(replica: Replica, calls: readonly Call[], after: number): boolean {
     const mayHaveIndexes = replica.keyspace.programs.revision !== this.#idleAt;
-    if (mayHaveIndexes && calls.some((call) => meetsExpiry(replica.keyspace, call))) return true;
+    if (mayHaveIndexes && calls.some((call) => meetsExpiry(replica, call))) return true;
     if (replica.applied < after) return calls.some((call) => maySearch(replica.keyspace, call));
     return mayHaveIndexes && backlogFor(replica, calls, this.#isPaused ? 0 : SMALL_BACKLOG) > 0;
   }
@@ -234,14 +235,16 @@ function namedIndex(keyspace: Keyspace, call: Call): SearchIndex | undefined {
 }
 
 /** Whether it is for this group alone, which has agreed that its index may expire. */
-function meetsMark(keyspace: Keyspace, call: Call): boolean {
+function meetsMark(replica: Replica, call: Call): boolean {
+  const { keyspace } = replica;
   const index = call.command.usesIndex === 'definition' ? namedIndex(keyspace, call) : undefined;
-  return index !== undefined && isMarkedIdle(keyspace, index.name);
+  return index !== undefined && (isMarking(replica, index) || isMarkedIdle(keyspace, index.name));
 }
 
 /** Whether it could use an index whose end is being decided. On the deciding leader, any script could. */
-function meetsExpiry(keyspace: Keyspace, call: Call): boolean {
-  if (meetsMark(keyspace, call)) return true;
+function meetsExpiry(replica: Replica, call: Call): boolean {
+  const { keyspace } = replica;
+  if (meetsMark(replica, call)) return true;
   if (call.command.usesIndex === undefined && call.command.runsOthers !== true) return false;
   const isEnding = (index?: SearchIndex): boolean => (index?.uses.phase ?? 'living') !== 'living';
   return nameIn(call) === undefined

@@ -1,7 +1,8 @@
 /** With several groups, a temporary index expires only if all agree. */
 import t from 'tap';
 import { isMarkedIdle } from '../../../src/commands/search/expired.ts';
-import { pipeline, threeGroups } from '../cross-group/three-groups.ts';
+import { indexesOf } from '../../../src/search/contents/indexes.ts';
+import { exec, pipeline, threeGroups } from '../cross-group/three-groups.ts';
 import { adminOn } from '../data/sim-admin.ts';
 import { addressOf, ShardedCluster } from '../groups/sharded-cluster.ts';
 import { Simulation } from '../machine/sim-world.ts';
@@ -95,6 +96,23 @@ t.test('all groups keep up with many small indexes', async (t) => {
   say(connect(), ...Array.from({ length: 60 }, (_, i) => setUp(i)).flat());
   wait(3000);
   t.same(inEach('DBSIZE'), [0, 0, 0]);
+});
+
+t.test('a transaction across groups waits there too', async (t) => {
+  const { s, connect, inGroup } = halfAgreed(11);
+  const lines = ['SET c 1', 'SET b 1', 'FT.ALTER i SCHEMA ADD u TAG'];
+  t.same(exec(connect(s.leader(1)), ...lines.map(words)), ['OK', 'OK', 'OK']);
+  t.match(inGroup(0, 'FT.EXPLAIN i @u:{x}'), /TAG:@u/);
+});
+
+t.test('a command waits for a mark that is not applied yet', async (t) => {
+  const { s, connect } = groups(12, [1, 3, 1]);
+  const client = connect(s.leader(1));
+  const { replica } = s.leader(1).server.node;
+  say(client, ...setUp('i'));
+  const { uses } = indexesOf(replica.keyspace).find('i');
+  s.groups[1].until('the mark is appended', () => uses.markEntry > 0);
+  t.equal(say(client, 'FT.ALIASADD other i'), 'OK');
 });
 
 t.test('a script there is refused once', async (t) => {
