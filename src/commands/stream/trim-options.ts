@@ -3,7 +3,6 @@ import type { References } from '../../keyspace/stream/references.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
-import { SYNTAX_ERROR } from '../errors.ts';
 import { readId } from './ids.ts';
 import { readReferences } from './references.ts';
 
@@ -32,8 +31,8 @@ export class TrimOptions {
     if (more && args.is(i, 'MAXLEN')) return this.#readBound(args, i, 'max-length');
     if (more && args.is(i, 'MINID')) return this.#readBound(args, i, 'min-id');
     const references = readReferences(args, i);
-    if (references !== undefined) {
-      if (this.#references !== undefined) return SYNTAX_ERROR;
+    // A second one is no option, so XADD takes it for the id.
+    if (references !== undefined && this.#references === undefined) {
       this.#references = references;
       return i + 1;
     }
