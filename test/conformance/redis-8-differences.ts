@@ -105,10 +105,10 @@ export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
     example: [['HEXPIRE', 'h', '100', 'FIELDS', '1', 'a', 'extra']],
   },
   {
-    reason: 'XDELEX and XACKDEL check their list of ids before they look for the key or the group.',
+    reason: 'XDELEX and XACKDEL check their arguments before they look for the key or the group.',
     explains: (words, ours, theirs) =>
       (isCall(words, 'XDELEX') || isCall(words, 'XACKDEL')) &&
-      isError(ours, /^ERR (Invalid stream ID|Number of IDs|The `numids`)/) &&
+      isError(ours, /^ERR (syntax error|Invalid stream ID|Number of IDs|The `numids`)/) &&
       (theirs.type === '-' || theirs.items?.every(({ text }) => text === '-1') === true),
     example: [['XDELEX', 'x', 'IDS', '1', 'x']],
   },
