@@ -71,7 +71,7 @@ t.test('XDELEX refuses ids that do not fit their number', async (t) => {
 
 t.test('XADD takes a second policy for its id, as Redis 8.8 does', async (t) => {
   const h = withGroups();
-  t.match(h.call('XADD', 's', 'ACKED', 'ACKED', '9'), { text: /^ERR Invalid stream ID/ });
-  t.match(h.call('XTRIM', 's', 'MAXLEN', '1', 'ACKED', 'DELREF'), { text: 'ERR syntax error' });
+  t.match(h.call('XADD', 's', 'ACKED', 'ACKED', '9'), { error: /^ERR Invalid stream ID/ });
+  t.match(h.call('XTRIM', 's', 'MAXLEN', '1', 'ACKED', 'DELREF'), { error: 'ERR syntax error' });
   t.equal(h.call('XLEN', 's'), 4);
 });
