@@ -11,7 +11,7 @@ export class Uses {
    */
   phase: 'living' | 'due' | 'ended' = 'living';
 
-  /** The last entry that this node has appended to set or lift its group's mark. */
+  /** The last entry by which this node has given or withdrawn its group's agreement to the expiry. */
   markEntry = 0;
 
   /** For a read that was admitted a whole lifetime before it runs. Later ones wait for the drop. */

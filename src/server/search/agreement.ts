@@ -26,7 +26,7 @@ import { mayDelete, type Sweeper, type SweeperHost } from './sweeper.ts';
 const AGREED = 0;
 const SOON = 1;
 const LATER = 1000;
-/** Indexes with calls under way. Other calls share the connections. */
+/** At most so many indexes have calls under way, since other calls share the connections. */
 const MAX_BUSY = 64;
 
 export interface AgreementHost extends SweeperHost {
@@ -41,11 +41,11 @@ export interface AgreementHost extends SweeperHost {
 /** What this leader has said about one index in its term. */
 interface Exchange {
   isBusy: boolean;
-  /** It does not ask the other groups before this time. */
+  /** The deciding leader does not ask the other groups before this time. */
   askAt: number;
-  /** The index's last use when all of them have called it idle, or -1. From then on it asks for marks. */
+  /** The time of the index's last use when all other groups reported it idle, or -1. Marks come next. */
   marksFor: number;
-  /** The index's last use when it set the mark; -1 if it has set none. */
+  /** The time of the index's last use when this leader set the mark; -1 if it has set none. */
   markedUse: number;
 }
 
@@ -82,7 +82,7 @@ export class Agreement {
     });
   }
 
-  /** In the deciding group. Calls `agreed` if all others agree and the index has not been used since. */
+  /** Runs in the deciding group. Calls `agreed` if all others agree and the index is still unused. */
   ask(replica: Replica, index: SearchIndex, agreed: () => void): void {
     const { keyspace, clock } = replica;
     const { name, uses } = index;

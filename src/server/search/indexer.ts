@@ -234,14 +234,14 @@ function namedIndex(keyspace: Keyspace, call: Call): SearchIndex | undefined {
   return name === undefined ? undefined : indexesOf(keyspace).find(name);
 }
 
-/** Whether it is for this group alone, which has agreed that its index may expire. */
+/** Whether the command runs only in this group, on an index whose expiry the group has agreed to. */
 function meetsMark(replica: Replica, call: Call): boolean {
   const { keyspace } = replica;
   const index = call.command.usesIndex === 'definition' ? namedIndex(keyspace, call) : undefined;
   return index !== undefined && (isMarking(replica, index) || isMarkedIdle(keyspace, index.name));
 }
 
-/** Whether it could use an index whose end is being decided. On the deciding leader, any script could. */
+/** Whether the command could use an index that is expiring. In the deciding group, any script could. */
 function meetsExpiry(replica: Replica, call: Call): boolean {
   const { keyspace } = replica;
   if (meetsMark(replica, call)) return true;

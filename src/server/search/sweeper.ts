@@ -29,7 +29,7 @@ interface Pass {
   isComplete: boolean;
 }
 
-/** The documents that a small index had at this entry. They need no pass. */
+/** The documents that a small index had at this entry. Deleting them needs no scan. */
 interface Known {
   readonly upTo: number;
   readonly keys: readonly string[];
