@@ -65,8 +65,12 @@ function anyWrite(random: Prng, name: string): Words[] {
   ]);
 }
 
-/** A leader commits without a member that has no room for entries, so that one keeps its old users. */
+/**
+ * A leader commits without a member that has no room for entries, on its disk or under its log's limit.
+ * That member keeps its old users meanwhile (docs/users.md, "Lagging and restarted nodes").
+ */
 function keepsUp({ isVoter, group, replica }: Node): boolean {
+  if ((replica?.snapshots.appends.count ?? 0) > 0) return false;
   return isVoter && group?.leader?.replica?.space.isLeftBehind(replica?.self) !== true;
 }
 
