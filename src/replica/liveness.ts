@@ -37,7 +37,8 @@ export class Liveness {
     raft.advanceTo(now);
     raft.peerIsAlive(from);
     const { role, leader, term, self, last: lastIndex } = raft;
-    if (role !== 'follower' || leader !== from) return;
+    // Like any other answer, this one must not name a term that a crash could undo (raft/SPEC.md, T9).
+    if (role !== 'follower' || leader !== from || !raft.hardStateIsDurable) return;
     // Otherwise the leader, which hears nothing else meanwhile, takes this node for dead and steps
     // down.
     const kind = 'heartbeat-response';
