@@ -30,10 +30,8 @@ export function whenAllKnow(
     if (isOver) return;
     const others = [...raft.progress()]
       .filter(({ id }) => !raft.isWitness(id) && !replica.space.isLeftBehind(id))
-      .filter(
-        ({ connected, state, lastContact }) =>
-          connected && state === 'replicate' && lastContact > began - PATIENCE,
-      );
+      // A link that has just been closed, as by a change of TLS settings, is open again in a moment.
+      .filter(({ state, lastContact }) => state !== 'snapshot' && lastContact > began - PATIENCE);
     const isKnown = others.every(({ readAcknowledged }) => readAcknowledged >= barrier);
     if (isKnown || !replica.isLeader) {
       finish();

@@ -120,3 +120,13 @@ t.test('a client may connect between the arrival of entries and their storage', 
   pass(cluster, 1000);
   t.same([...seen], [true]);
 });
+
+t.test('a change of users waits for a follower whose link is being opened again', async (t) => {
+  const acl = new AclCluster(PEERS).settle();
+  const { nodes, simulation } = acl.cluster;
+  const leader = nodes.findIndex((node) => node.leads);
+  const follower = nodes[(leader + 1) % nodes.length];
+  simulation.network.breakConnections(nodes[leader].machine.name, follower.machine.name);
+  t.same(acl.run(leader, 'ACL SETUSER ann on >secret'), ['OK']);
+  t.ok(follower.server.access.accepts('ann', 'secret'));
+});
