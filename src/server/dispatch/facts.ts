@@ -88,8 +88,9 @@ export class NodeFacts implements GateFacts {
   isForOtherGroups(command: Command, session: Session, args: Args): boolean {
     const { node, groups } = this.#server;
     const slots = node.replica?.keyspace.slots;
-    // Without its map a follower holds the write or hands it to its leader, and it is checked again then.
-    const awaitsMap = groups.store.isAwaited && node.replica?.isLeader !== true;
+    // Until it serves, a node holds the write or hands it to its leader, and it is checked again then.
+    const awaitsMap =
+      node.state === 'loading' || (groups.store.isAwaited && node.replica?.servesReads !== true);
     if (!(slots || awaitsMap) || command.kind === 'read' || session.transport.kind === 'own')
       return false;
     const keys = keysOfCommand(command, args, session.transaction?.db ?? session.db);

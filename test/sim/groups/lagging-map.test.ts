@@ -119,3 +119,21 @@ t.test('a full node without its map refuses no write for another group', async (
   t.same(foreign.heard, [1]);
   t.match(own.heard, [/^-OOM/], 'unlike one for its own group');
 });
+
+t.test('a full node refuses no write for another group at any moment of its start', async (t) => {
+  const s = sharded(1, [1, 1], STANDALONE);
+  const [node] = s.groups[0].nodes;
+  node.crash('kill');
+  node.machine.disk.slowSyncs(20);
+  node.restart();
+  s.groups[0].until('its process runs', () => node.server !== null);
+  node.server.config.supply('maxmemory', '1');
+  const clients = Array.from({ length: 100 }, () => {
+    s.pass(1);
+    const client = new PlainClient(s.simulation, node);
+    client.send('SET', 'a', 1);
+    return client;
+  });
+  s.pass(2000);
+  t.same([...new Set(clients.flatMap(({ heard }) => heard))], ['OK']);
+});
