@@ -94,7 +94,8 @@ export class Router {
       if (route !== null) return route === PROXY ? this.#bySlot(session) : route;
     } else if (session.isStandalone && needsAllGroups(this.#host, session, task.command))
       return held.forSlotMap(LOADING);
-    else if (groups.store.isSharding && replica.isLeader) return held.forSlotMap(NO_LEADER);
+    else if (groups.store.isSharding && replica.isLeader && (!task.isRead || task.waits))
+      return held.forSlotMap(NO_LEADER);
     else if (groups.founding.isPending) {
       groups.founding.look(replica);
       if (groups.founding.isPending && replica.isLeader) return held.forSlotMap(NO_LEADER);

@@ -56,7 +56,7 @@ export class SlotStore {
   #markAt: number | null = null;
   #hasUsers = false;
   #hasCaughtUp = false;
-  /** This node has appended the first slot map. A command behind it would run by other rules. */
+  /** This node has appended the first slot map. An entry behind it would run by other rules. */
   isSharding = false;
   /** Answers to proposals, which wait until no entry is being applied. */
   #answers: (() => void)[] = [];

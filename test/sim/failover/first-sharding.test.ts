@@ -95,3 +95,24 @@ t.test('a lost reply of a read whose slot left before the next write is no MOVED
   network.healAll();
   t.same(repliesOf(scene, read, write), ['TIMEOUT', 1]);
 });
+
+t.test('reads go on while the first slot map is being committed', async (t) => {
+  const simulation = new Simulation({ seed: 1 });
+  const s = new ShardedCluster(simulation, OPTIONS);
+  const cluster = new SimCluster(simulation, 3, OPTIONS);
+  cluster.form();
+  s.groups.push(cluster);
+  const leader = cluster.leader();
+  s.must(leader, 'SET', 'k', 'v');
+  const second = new SimCluster(simulation, 1, ['--cluster-enabled', 'yes'], 10).node(0);
+  s.pass(100);
+  for (const { machine } of cluster.nodes)
+    if (machine !== leader.machine) machine.disk.slowSyncs(400);
+  const { store } = leader.server.groups;
+  new Pending(s.client(leader), 'CLUSTER', 'MEET', second.address.host, `${second.address.port}`);
+  cluster.until('the map is appended', () => store.isSharding);
+  t.equal(s.must(leader, 'GET', 'k'), 'v');
+  t.ok(store.isSharding, 'the read has not waited');
+  t.equal(s.must(leader, 'INCR', 'n'), 1);
+  t.notOk(store.isSharding, 'unlike a write');
+});
