@@ -74,3 +74,10 @@ for (const level of [3, 4]) {
     );
   });
 }
+
+t.test('a near transaction does not sit out the line that a distant waiter is in', async (t) => {
+  // Only the last of the distant clients uses its keys, and that one waits for the locks of the others.
+  const far = [...Array(4).fill(ON_TWO_GROUPS), [...ON_TWO_GROUPS, 'd', '1', 'f', '1']];
+  const { near } = contend(t, { far, near: [['MSET', 'd', '1', 'f', '1']] });
+  t.ok(near[0].longest < 3 * LAG, JSON.stringify(near));
+});

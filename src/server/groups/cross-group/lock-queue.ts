@@ -20,7 +20,7 @@ import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { type Lock, touches } from '../../../slots/commit/ledger.ts';
-import { type Claim, LockTable } from '../../../slots/commit/lock-table.ts';
+import { type Claim, EVERYTHING, LockTable } from '../../../slots/commit/lock-table.ts';
 import { type Timing, timeOfPart } from '../../../slots/commit/time.ts';
 import type { SlotRange } from '../../../slots/ranges.ts';
 import { clientCommands } from '../../observe/carried.ts';
@@ -61,7 +61,7 @@ interface Waiter extends Request {
 }
 
 interface Place {
-  /** It has met the lock of a distant coordinator, and goes before all that have not. */
+  /** It has waited for the lock of a distant coordinator, and goes before all that have not. */
   isPreferred: boolean;
   /** When its command began, by this node's monotonic clock. */
   readonly since: number;
@@ -207,7 +207,7 @@ export class LockQueue {
     if (isStuck && request.holdsLocks) return refuse(answer('busy', { reason: 'stuck' }));
     if (!request.mayWait) return refuse(answer('busy'));
     if (place.order > this.waits) this.waits = place.order;
-    place.isPreferred ||= request.isPart && this.#slow.holdsUp(request);
+    place.isPreferred ||= this.#awaitsSlowLock(request, place);
     return this.#waitOf(replica, Object.assign(request, { isStuck, place }));
   }
 
@@ -222,7 +222,7 @@ export class LockQueue {
       ended: () => this.#waiting.delete(waiter),
       isOver: () => {
         waiter.isStuck = this.#isStuck(replica, waiter);
-        waiter.place.isPreferred ||= waiter.isPart && this.#slow.holdsUp(waiter);
+        waiter.place.isPreferred ||= this.#awaitsSlowLock(waiter, waiter.place);
         if (!replica.isLeader || (waiter.isStuck && waiter.holdsLocks)) return true;
         if (waiter.takesLock && replica.keyspace.slots?.state !== map) return true;
         return !this.#isBlocked(replica, waiter, waiter.place);
@@ -344,6 +344,16 @@ export class LockQueue {
       (isAhead(other.place, place) || isOnOneSlot(other)) &&
       !this.#passes(request, other);
     return isDraining || this.#waiting.conflict(request, undefined, goesFirst) !== undefined;
+  }
+
+  /** Whether a much more distant coordinator's lock is in a part's way, or in that of a waiter before it. */
+  #awaitsSlowLock(request: Request, place: Place): boolean {
+    const holdsUp = ({ slots, isShared }: Claim): boolean =>
+      this.#slow.holdsUp({ slots, isShared, roundTrip: request.roundTrip });
+    if (!request.isPart || !holdsUp(EVERYTHING)) return false;
+    if (holdsUp(request)) return true;
+    const passesOn = (other: Waiter): boolean => isAhead(other.place, place) && holdsUp(other);
+    return request.yields && this.#waiting.conflict(request, undefined, passesOn) !== undefined;
   }
 
   /** Distant coordinators keep their order among themselves, so that none starves. */
