@@ -230,6 +230,7 @@ export class Coordinator implements Cluster, Destination {
         if ('error' in result) done(result.error);
         else done(('replies' in result && result.replies.find(isError)) || OK);
       },
+      { transaction },
     );
   }
 }

@@ -46,7 +46,7 @@ export interface JobParts {
 }
 
 interface Persistence {
-  readonly transaction?: Pick<Transaction, 'progressedAt'>;
+  readonly transaction?: Pick<Transaction, 'progressedAt' | 'yieldedAt'>;
   /** Whether the client no longer waits. The result then has no reply. */
   readonly givesUp?: (() => boolean) | undefined;
   /** Whether the client still waits out an outage. Attempts then go on beyond the timeout. */
@@ -77,8 +77,9 @@ export function persist(
   let moved = 0;
   let { ranges } = cluster.view.state;
   const start = (): void => {
-    // A script that has got further has had its turn, and queues anew.
-    const since = Math.max(startedAt, transaction?.progressedAt ?? startedAt);
+    // One that has had its turn queues anew, or it would take its locks again and again before all others.
+    const { progressedAt = startedAt, yieldedAt = startedAt } = transaction ?? {};
+    const since = Math.max(startedAt, progressedAt, yieldedAt);
     caller.run(attempt(), principal, ended, since);
   };
   const retry = (result: Result): void => {

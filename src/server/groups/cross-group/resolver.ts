@@ -17,7 +17,9 @@ export class Resolver {
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
   readonly #caller: Caller;
-  /** When each record is next looked into, by the monotonic clock. The log's may stand still. */
+  /** When each record was first seen, by the monotonic clock. The log's may stand still. */
+  readonly #seenAt: WeakMap<Lock | Decision, number> = new WeakMap();
+  /** When a record that has been looked into is next due. */
   readonly #dueAt: WeakMap<Lock | Decision, number> = new WeakMap();
   readonly #asking: WeakSet<Lock> = new WeakSet();
   /** The recoveries under way, by the home that they ask, so that a silent one holds up no others. */
@@ -46,8 +48,12 @@ export class Resolver {
       this.inquiries++;
       this.#run(lock, lock.home, hasNoHome ? this.#giveUp(self, lock) : resolveLock(self, lock));
     }
+    const { raftElectionTimeout, raftProxyResponseTimeout } = this.#host.settings;
+    // A decision that is left over costs only its room, but without room the group decides nothing.
+    const isFull = decisions.size >= LIMITS.decisions;
+    const timeout = isFull ? raftElectionTimeout : raftProxyResponseTimeout;
     for (const decision of decisions.values()) {
-      if (!this.#isDue(decision, DECISIONS, this.#host.settings.raftProxyResponseTimeout)) continue;
+      if (!this.#isDue(decision, DECISIONS, timeout)) continue;
       const writers = decision.writers.filter((group) => group !== self && !isGone(view, group));
       const changes = keptChanges(keyspace, decision);
       this.#run(decision, DECISIONS, completeDecision(self, { ...decision, writers }, changes));
@@ -55,9 +61,11 @@ export class Resolver {
   }
 
   #isDue(record: Lock | Decision, home: string, timeout: number): boolean {
-    const dueAt = this.#dueAt.get(record) ?? this.#host.now() + timeout;
-    this.#dueAt.set(record, dueAt);
-    return dueAt <= this.#host.now() && (this.#running.get(home) ?? 0) < LIMITS.recoveries;
+    const now = this.#host.now();
+    const seenAt = this.#seenAt.get(record) ?? now;
+    this.#seenAt.set(record, seenAt);
+    const dueAt = this.#dueAt.get(record) ?? seenAt + timeout;
+    return dueAt <= now && (this.#running.get(home) ?? 0) < LIMITS.recoveries;
   }
 
   #run(record: Lock | Decision, home: string, flow: Flow<void>): void {

@@ -83,6 +83,8 @@ export class Transaction {
   #rerunsWhenBusy = 0;
   /** When a script has last got further. Its timeout counts from then, since its limits count work. */
   progressedAt: number = Number.NEGATIVE_INFINITY;
+  /** When it has last given up locks because of an obstacle that may last. */
+  yieldedAt: number = Number.NEGATIVE_INFINITY;
   /** Locks are taken one by one, the home's too. */
   isOrdered = false;
   /** Locks are taken without a ping, and at the home too if it has checks. */
@@ -291,8 +293,14 @@ export class Transaction {
       if (failure.status === 'ok') return yield* committed(attempt, division, failure, this.detach);
       if (attempt.isInDoubt) return inDoubt(attempt, failure, this.detach);
     }
+    return yield* this.#abort(attempt, plan, failure);
+  }
+
+  *#abort(attempt: Attempt<GroupPart, GroupAnswer>, plan: Plan, cause: GroupAnswer): Steps<Result> {
     yield* attempt.abort();
-    return yield* this.failed(plan, failure);
+    const result = yield* this.failed(plan, cause);
+    if (result.kind === 'later' && attempt.prepared.size > 0) this.yieldedAt = this.#cluster.now();
+    return result;
   }
 
   #attempt({ home, hasWrites }: Pick<Plan, 'home' | 'hasWrites'>): Attempt<GroupPart, GroupAnswer> {
@@ -338,10 +346,7 @@ export class Transaction {
         this.#fixesTime = true;
         continue;
       }
-      if (failure.missing === undefined) {
-        yield* attempt.abort();
-        return yield* this.failed(plan, failure);
-      }
+      if (failure.missing === undefined) return yield* this.#abort(attempt, plan, failure);
       const result = yield* this.#learn(failure.missing, [...attempt.prepared.values()]);
       plan = this.plan(work, { ...this.needs, home });
       const fits = plan.home === home && plan.unserved === null && view === this.#cluster.view;
