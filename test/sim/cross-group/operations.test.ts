@@ -13,7 +13,7 @@ import { exec, threeGroups } from './three-groups.ts';
 
 const PORT = { 'raft.standalone-port': '6400' };
 const connect = (run, node) =>
-  new Connection(run, new Prng(0, 1), { node, isStandalone: true, expects: 'all' });
+  new Connection(run, new Prng(0, 1), { node, isStandalone: true, client: 'operator' });
 
 t.test("a backup's pause ends with its connection, and not with another's", async (t) => {
   const { s, connect } = threeGroups(1, [1, 1, 1]);
@@ -356,4 +356,27 @@ t.test(
     t.equal(writer.next(), 'OK');
     t.equal(writer.call('GET', 'c'), '2');
   },
+);
+
+t.test('a backup makes no write wait for a lock that is stuck', (t) =>
+  story(
+    t,
+    { groups: [1, 1, 1] },
+    async (run, [b, c, a]) => {
+      const { ledger } = a.replica.keyspace.crossGroup;
+      const { network } = run.simulation;
+      connect(run, b).call('MSET', 'a', '1', 'b', '1');
+      await run.tasks.until(() => ledger.locks.size > 0, 1000, 0.05);
+      network.cut(a.name, b.name);
+      network.cut(b.name, a.name);
+      const backup = admin(run, ['backup', '--all', '--from', c.at, 'backup']);
+      await run.sleep(200);
+      const { value, start, end } = await connect(run, c).call('MSET', 'c', '1', 'f', '1');
+      t.equal(value, 'OK');
+      t.ok(end - start < 2500, `it waited for ${end - start} ms`);
+      network.healAll();
+      t.has(await backup, { status: 0 }, 'and it succeeds once the lock has ended');
+    },
+    PORT,
+  ),
 );

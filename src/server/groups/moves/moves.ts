@@ -176,7 +176,7 @@ export class Moves {
     const until = this.#host.now() + milliseconds;
     this.#pauses.delete(null);
     this.#pauses.set(session ?? null, until);
-    if (session !== undefined && holdsWrites) this.#locks.pause(session, until);
+    if (session !== undefined) this.#locks.pause(session, holdsWrites ? until : 0);
     this.#host.world.timers.after(milliseconds + 1, () => this.#advance());
   }
 
