@@ -71,7 +71,7 @@ export class DiskQueue {
     let done = 0;
     for (const pending of this.#pending) {
       if (pending.sequence > sequence) break;
-      if (pending.last > durable) durable = pending.last;
+      durable = pending.last;
       done++;
     }
     this.#pending.splice(0, done);

@@ -117,9 +117,7 @@ function probeAgain(raft: RaftState, progress: Progress): void {
   // A snapshot should have brought the node to the end of the log, but it has not confirmed that.
   // The last entry is sent to find out or, if the log no longer has it, another snapshot is
   // offered.
-  if (progress.state === 'probe' && progress.next > last && progress.match < last) {
-    progress.becomeProbe(last);
-  }
+  if (progress.state === 'probe' && progress.next > last) progress.becomeProbe(last);
 }
 
 /**

@@ -54,7 +54,7 @@ function leaderIsUnreachable(raft: RaftState): void {
  * or a long command.
  */
 export function nodeIsAlive(raft: RaftState, id: NodeId): void {
-  const progress = raft.role === 'leader' ? raft.progress.get(id) : undefined;
+  const progress = raft.progress.get(id);
   if (progress !== undefined) progress.lastContact = raft.now;
   if (raft.role !== 'follower' || raft.leader !== id) return;
   raft.leaderHeard = raft.now;

@@ -97,11 +97,9 @@ export function promotable(raft: RaftState): NodeId {
     if (!progress.caughtUp || !progress.connected) continue;
     // One that has died since would count in majorities and never answer.
     if (raft.now - progress.lastContact >= raft.options.electionTimeout) continue;
-    const member = findMember(raft.committedConfiguration, progress.id);
-    if (member !== undefined && !member.voting && findMember(raft.configuration, progress.id)) {
-      if (hasUncommittedVoterChange(raft) || raft.commit < raft.leadershipStart) return NO_NODE;
-      if (findMember(raft.configuration, progress.id)?.voting === false) return progress.id;
-    }
+    if (findMember(raft.committedConfiguration, progress.id)?.voting !== false) continue;
+    if (hasUncommittedVoterChange(raft) || raft.commit < raft.leadershipStart) return NO_NODE;
+    if (findMember(raft.configuration, progress.id)?.voting === false) return progress.id;
   }
   return NO_NODE;
 }

@@ -33,7 +33,6 @@ export function tally<Id>(voters: readonly Id[], votes: ReadonlyMap<Id, boolean>
     else if (vote === false) no++;
   }
   const needed = majority(voters.length);
-  if (voters.length === 0) return 'lost';
   if (yes >= needed) return 'won';
   return voters.length - no < needed ? 'lost' : 'pending';
 }

@@ -367,7 +367,7 @@ export class Raft {
 
   /** Whether this node leads, and follower `id` says that it replays. */
   isReplaying(id: NodeId): boolean {
-    return this.role === 'leader' && this.#raft.progress.get(id)?.isReplaying(this.now) === true;
+    return this.#raft.progress.get(id)?.isReplaying(this.now) === true;
   }
 
   /** Test hook: changes whether another node votes, in this node's view only. */
@@ -455,7 +455,7 @@ function onPersisted(raft: RaftState, sequence: number): void {
   releaseFloor(raft);
   if (raft.hardStateIsDurable) candidacyIsDurable(raft);
   if (raft.role === 'leader') {
-    if (raft.durable > durable) raft.gathering.stored(raft.now, raft.durable);
+    raft.gathering.stored(raft.now, raft.durable);
     advanceCommit(raft);
   } else if (raft.durable > durable) acknowledge(raft);
 }

@@ -15,7 +15,7 @@ export function becomeFollower(raft: RaftState, term: Term, leader: NodeId, caus
     raft.matched = NO_INDEX;
     raft.persistHardState();
   }
-  if (raft.role === 'leader' && raft.transferTarget !== NO_NODE) raft.transferTarget = NO_NODE;
+  raft.transferTarget = NO_NODE;
   if (raft.role !== 'follower') raft.roleCause = cause;
   raft.role = 'follower';
   raft.leader = leader;

@@ -95,7 +95,7 @@ function endCampaign(raft: RaftState): void {
 /** Whether the state up to the commit index is being loaded; meanwhile this node must not lead. */
 export function setLoading(raft: RaftState, on: boolean): void {
   assert(!on || raft.role !== 'leader', 'a leader has its state');
-  if (on && !raft.isLoading) endCampaign(raft);
+  if (on) endCampaign(raft);
   if (!on && raft.isLoading) {
     raft.resetElectionTimer();
     if (raft.isOnlyVoter) raft.electionDeadline = raft.now;

@@ -19,21 +19,21 @@ export type Verdict = 'answer' | 'resend' | 'refused' | 'unknown' | 'blocked';
  * every entry that they can ever have.
  */
 export function judge(commands: readonly ProxiedCommand[], isFenced: boolean): Verdict[] {
-  let laterWrite: 'none' | 'may-have-run' | 'ran' = 'none';
+  let mayBeOvertaken = false;
   const verdicts: Verdict[] = [];
   for (const { isWrite, isTraced, fate, pending } of commands.toReversed()) {
     if (!isWrite) {
       // A message that was not published yet observes nothing.
-      const mayRepeat = laterWrite === 'none' || publishes(pending.command);
+      const mayRepeat = !mayBeOvertaken || publishes(pending.command);
       if (fate === 'ended') verdicts.push('answer');
       else verdicts.push(mayRepeat ? 'resend' : 'unknown');
     } else if (fate === 'ended' || fate === 'parked') {
       verdicts.push(fate === 'ended' ? 'answer' : 'blocked');
-      laterWrite = 'ran';
+      mayBeOvertaken = true;
     } else if (!isTraced || fate === 'unknown' || !isFenced) {
       verdicts.push('unknown');
-      if (laterWrite === 'none') laterWrite = 'may-have-run';
-    } else verdicts.push(laterWrite === 'none' ? 'resend' : 'refused');
+      mayBeOvertaken = true;
+    } else verdicts.push(mayBeOvertaken ? 'refused' : 'resend');
   }
   return verdicts.reverse();
 }

@@ -54,7 +54,7 @@ class RoundTrips {
     const follows = destination === this.#destination && !(isWrite && this.#hasReads);
     if (destination === '') this.count += isWrite ? 2 : 1;
     else if (!follows) this.count++;
-    this.#hasReads = !isWrite || (follows && this.#hasReads);
+    this.#hasReads = !isWrite;
     this.#destination = destination;
   }
 }
