@@ -45,3 +45,40 @@ t.test('it follows a round trip that has become longer', async (t) => {
   });
   t.same(overdue, [false, true, false]);
 });
+
+t.test('one append does not fill the window, however large it is', async (t) => {
+  const window = new AppendWindow();
+  const options = { maxInflightAppends: 100, maxAppendBytes: 10 };
+  window.sent(1, 1000, 0);
+  t.notOk(window.isFull(options));
+  window.sent(2, 1, 0);
+  t.ok(window.isFull(options));
+});
+
+t.test('an answer within the same millisecond sizes the window like any other', async (t) => {
+  const window = new AppendWindow();
+  const options = { maxInflightAppends: 100, maxAppendBytes: 10 };
+  window.sent(1, 100, 5);
+  window.acknowledged(1, 5);
+  window.sent(2, 100, 5);
+  window.sent(3, 99, 5);
+  t.notOk(window.isFull(options));
+  window.sent(4, 1, 5);
+  t.ok(window.isFull(options));
+});
+
+t.test('a longer round trip is believed when its sampling period is over', async (t) => {
+  const window = new AppendWindow();
+  /** Whether two appends are overdue after each of these times. */
+  const overdueAfter = (bytes, sentAt, answeredAt, times) => {
+    window.sent(1, bytes, sentAt);
+    window.acknowledged(1, answeredAt);
+    for (const last of [2, 3]) window.sent(last, 1, answeredAt);
+    const verdicts = times.map((time) => window.isOverdue(answeredAt + time));
+    window.clear();
+    return verdicts;
+  };
+  t.same(overdueAfter(1, 0, 10, [20, 21]), [false, true]);
+  t.same(overdueAfter(1, 100, 150, [20, 21]), [false, true]);
+  t.same(overdueAfter(64 * 1024, 160, 210, [100, 101]), [false, true]);
+});

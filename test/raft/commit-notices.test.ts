@@ -36,3 +36,41 @@ t.test('only a follower that has lately asked gets notices', async (t) => {
   node.wait(REQUEST_LIFETIME);
   t.same(noticesOfWrite(), []);
 });
+
+t.test('a follower repeats its request after 150 ms, and the request runs out', async (t) => {
+  const node = new Solo({ raft: { electionTimeout: 10_000 } }).beaten(2, 1);
+  t.notOk(node.raft.awaitsCommits);
+  t.ok(node.raft.awaitCommits());
+  t.notOk(node.wait(149).raft.awaitCommits());
+  t.ok(node.wait(1).raft.awaitCommits());
+  t.ok(node.wait(REQUEST_LIFETIME - 1).raft.awaitsCommits);
+  t.notOk(node.wait(1).raft.awaitsCommits);
+});
+
+t.test('a leader does not ask itself for commits', async (t) => {
+  t.notOk(new Solo().lead().raft.awaitCommits());
+});
+
+t.test('a request counts only from a member, in the current term', async (t) => {
+  const node = new Solo().lead().settle(2, 3);
+  node.step({ kind: 'commit-request', from: 9, to: 1, term: 2 });
+  node.step({ kind: 'commit-request', from: 3, to: 1, term: 1 });
+  node.propose().persist().acknowledged(2, 2, 3);
+  t.same(node.recipients('commit-notice'), []);
+});
+
+t.test('no notice goes to a node that is being probed, or has no link', async (t) => {
+  const node = new Solo({ voters: [1, 2, 3], learners: [4] }).lead().persist();
+  for (const from of [2, 3, 4]) node.step({ kind: 'commit-request', from, to: 1, term: 2 });
+  node.raft.peerUnreachable(4);
+  node.acknowledged(4, 2, 2).acknowledged(2, 2, 2);
+  t.same(node.recipients('commit-notice'), [2]);
+});
+
+t.test('a late notice does not lower the commit index, and a campaigner takes none', async (t) => {
+  const node = new Solo().appended(2, 1, [1, 1], [1, 1], { commit: 2 }).persist();
+  const notice = (commit) => node.step({ kind: 'commit-notice', from: 2, to: 1, term: 1, commit });
+  t.equal(notice(1).raft.commit, 2);
+  node.timeOut();
+  t.equal(notice(3).raft.commit, 2);
+});

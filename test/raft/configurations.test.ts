@@ -119,3 +119,30 @@ t.test('the test hook changes the newest configuration only', (t) => {
   t.same(list.at(asLogIndex(2)), THREE);
   t.end();
 });
+
+t.test('a range of configurations excludes its start and includes its end', async (t) => {
+  const list = [1, 3, 5, 7].map((index) => ({ index, configuration: configurationOf([index]) }));
+  t.same(new Configurations(list).between(3, 5), [list[2]]);
+});
+
+t.test('a node without a configuration has no vote to override', async (t) => {
+  t.notOk(new Configurations([]).overrideVoting(1, true));
+});
+
+t.test('a truncation from index 0 removes every configuration', async (t) => {
+  const configurations = new Configurations([{ index: 1, configuration: configurationOf([1]) }]);
+  configurations.truncate(0);
+  t.same(configurations.newest.members, []);
+});
+
+t.test('who is a witness follows appends, truncations and snapshots', (t) => {
+  const witnessed = configurationOf([1, 2, 3], [], { witnesses: [3] });
+  const list = new Configurations([at(1, TWO)]);
+  list.append(at(2, witnessed));
+  t.ok(list.isWitness(asNodeId(3)));
+  list.truncate(asLogIndex(2));
+  t.notOk(list.isWitness(asNodeId(3)));
+  list.reset(at(9, witnessed));
+  t.ok(list.isWitness(asNodeId(3)));
+  t.end();
+});

@@ -144,3 +144,50 @@ t.test('what is gone from the log is not made durable by an older step', (t) => 
   t.equal(queue.complete(2), 6);
   t.end();
 });
+
+/** A queue with a step for each of these ends of the log. */
+function queueUpTo(...lasts: number[]): DiskQueue {
+  const queue = new DiskQueue();
+  for (const last of lasts) queue.push({ first: last, last }, last);
+  return queue;
+}
+
+t.test('a truncation adds nothing to what an earlier step makes durable', async (t) => {
+  const queue = queueUpTo(3, 8);
+  queue.truncated(5);
+  t.same([queue.complete(1), queue.complete(2)], [3, 5]);
+});
+
+t.test('a late report of an older step leaves the vote durable', async (t) => {
+  const queue = queueUpTo(1, 1);
+  queue.hardStateChanged();
+  queue.complete(2);
+  queue.complete(1);
+  t.ok(queue.hardStateIsDurable);
+});
+
+t.test('a held message waits for its own step, not for an earlier one', async (t) => {
+  const queue = queueUpTo(1, 1);
+  const vote = { kind: 'vote-response', to: 2, preVote: false };
+  queue.hardStateChanged();
+  queue.hold(vote);
+  queue.complete(1);
+  t.same(queue.released(), []);
+  queue.complete(2);
+  t.same(queue.released(), [vote]);
+});
+
+t.test('a held answer replaces only one of the same sort to the same node', async (t) => {
+  const queue = queueUpTo(1);
+  queue.hardStateChanged();
+  const answers = [
+    { kind: 'append-response', to: 2, success: true },
+    { kind: 'append-response', to: 2, success: false },
+    { kind: 'vote-response', to: 2, preVote: true },
+    { kind: 'vote-response', to: 2, preVote: false },
+    { kind: 'vote-response', to: 3, preVote: false },
+  ];
+  for (const answer of [...answers, ...answers]) queue.hold(answer);
+  queue.complete(1);
+  t.same(queue.released(), answers);
+});

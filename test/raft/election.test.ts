@@ -1,5 +1,5 @@
 import t from 'tap';
-import { Solo, TIMEOUT } from './support/solo.ts';
+import { configurationOf, Solo, TIMEOUT } from './support/solo.ts';
 
 t.test('a follower that hears nobody asks for pre-votes and keeps its term', (t) => {
   const node = new Solo().wait(2 * TIMEOUT);
@@ -252,5 +252,128 @@ t.test('a leader that one follower of two answers stays', (t) => {
     node.answered(3, node.raft.term, 0);
   }
   t.equal(node.role, 'leader');
+  t.end();
+});
+
+t.test('a leader that is told to campaign goes on leading', async (t) => {
+  const { raft } = new Solo().lead();
+  raft.campaign();
+  t.same([raft.role, raft.term], ['leader', 2]);
+});
+
+t.test(
+  'only its leader releases a node from a promise, and the request says who asked',
+  async (t) => {
+    const told = new Solo().beaten(2, 1, 0, 0, [50, 1]);
+    told.step({ kind: 'timeout-now', from: 2, to: 1, term: 1 }).persist();
+    t.equal(told.raft.roleCause, 'requested by the leader');
+    t.match(told.sent('vote-request')[0], { transfer: true, unasked: false });
+    const ordered = new Solo();
+    ordered.raft.campaign();
+    t.match(ordered.persist().sent('vote-request')[0], { transfer: true, unasked: true });
+  },
+);
+
+t.test('a candidate asks for votes once, when its own vote is durable', async (t) => {
+  const node = new Solo().appended(2, 1, [1, 1], [1]);
+  node.raft.campaign();
+  const [entry, vote] = node.take().persists;
+  node.raft.persisted(entry.sequence);
+  t.same(node.recipients('vote-request'), []);
+  node.raft.persisted(vote.sequence);
+  t.same(node.recipients('vote-request'), [2, 3]);
+  node.raft.persisted(vote.sequence);
+  t.same(node.recipients('vote-request'), []);
+});
+
+t.test('the only voter says why it campaigns', async (t) => {
+  t.equal(new Solo({ voters: [1] }).wait(0).raft.roleCause, 'it is the only voter');
+});
+
+t.test('a witness does not repeat its pre-vote on a new link', async (t) => {
+  const node = new Solo({ witnesses: [1] }).timeOut();
+  t.same(node.recipients('vote-request'), [2, 3]);
+  node.raft.peerReachable(2);
+  t.same(node.recipients('vote-request'), []);
+});
+
+t.test('a campaign does not start over because a node with a shorter log campaigns', async (t) => {
+  const node = new Solo().timeOut();
+  const { deadline } = node.raft;
+  node.askedForVote(2, 2, { preVote: true, lastIndex: 0, lastTerm: 0 });
+  t.equal(node.raft.deadline, deadline);
+});
+
+t.test('a pre-candidate gives way only to a lower id that it would vote for', async (t) => {
+  const roleAfter = (node, from, lastTerm) =>
+    node.askedForVote(from, 5, { preVote: true, lastTerm }).role;
+  const asking = () => new Solo({ self: 2 }).timeOut();
+  t.equal(roleAfter(asking(), 1, 1), 'follower');
+  t.equal(roleAfter(asking(), 3, 1), 'pre-candidate');
+  t.equal(roleAfter(asking(), 1, 0), 'pre-candidate');
+  t.equal(roleAfter(asking().voted(3, 2, true, true), 1, 1), 'candidate');
+});
+
+t.test(
+  'a node with a free vote refuses an old term, and keeps to its promise or leader',
+  async (t) => {
+    const answer = (node, term) => [node.askedForVote(3, term).raft.vote, node.leader];
+    t.same(answer(new Solo({ term: 5 }), 5), [3, 0]);
+    t.same(answer(new Solo({ term: 5 }), 4), [0, 0]);
+    t.same(answer(new Solo({ term: 5, isFresh: true }), 5), [0, 0]);
+    const led = new Solo({ term: 5 }).beaten(2, 5);
+    t.same(answer(led, 5), [0, 2]);
+    t.match(led.sent('vote-response'), [{ to: 3, granted: false }]);
+  },
+);
+
+t.test('a candidate that refuses a rival stays a candidate', async (t) => {
+  const node = new Solo();
+  node.raft.campaign();
+  t.equal(node.persist().askedForVote(2, 2).role, 'candidate');
+});
+
+t.test(
+  'a node names the request that ended its role, and a follower keeps its cause',
+  async (t) => {
+    const causeAfter = (node, term) =>
+      node.askedForVote(2, term, { transfer: true }).raft.roleCause;
+    const handing = new Solo().lead();
+    handing.raft.transfer(2);
+    t.equal(causeAfter(handing, 3), 'leadership transfer to node 2');
+    t.equal(causeAfter(new Solo().lead(), 3), 'vote request from node 2');
+    t.equal(causeAfter(new Solo().timeOut(), 1), 'voted for node 2');
+    t.equal(causeAfter(new Solo(), 3), '');
+  },
+);
+
+t.test('a pre-vote that was granted for an earlier term does not count', async (t) => {
+  const node = new Solo({ term: 5 }).timeOut();
+  t.equal(node.voted(2, 5, true, true).role, 'pre-candidate');
+  t.equal(node.voted(2, 6, true, true).role, 'candidate');
+});
+
+t.test('a leader steps down when a majority has been silent for exactly 2T', async (t) => {
+  t.equal(new Solo().lead().wait(2 * TIMEOUT - 1).role, 'leader');
+  t.equal(new Solo().lead().wait(2 * TIMEOUT).role, 'follower');
+});
+
+t.test('the last node leads until its own removal is on its disk', async (t) => {
+  const node = new Solo({ voters: [1] }).lead().settle().propose(configurationOf([]));
+  t.equal(node.wait(3 * TIMEOUT).role, 'leader');
+  t.equal(node.persist().role, 'follower');
+  t.same(node.recipients('timeout-now'), []);
+});
+
+t.test('a candidate forgets how far its log matched that of the last leader', (t) => {
+  const node = new Solo()
+    .appended(2, 2, [1, 1], [2, 2])
+    .persist()
+    .wait(2 * TIMEOUT);
+  node.voted(3, 3, true, true).persist().take();
+  t.same([node.role, node.raft.term], ['candidate', 3]);
+  // Node 3 has won that term, and may have other entries at these indexes.
+  node.beaten(3, 3);
+  t.same([node.leader, node.sent('append-response')], [3, []]);
   t.end();
 });

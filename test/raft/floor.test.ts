@@ -1,6 +1,7 @@
 /** SPEC, section 12: a node whose log is shorter than it was. */
+
 import t from 'tap';
-import { UNKNOWN_INDEX } from '../../src/raft/floor.ts';
+import { highest, UNKNOWN_INDEX } from '../../src/raft/floor.ts';
 import { batch, Solo, snapshotOf, TIMEOUT } from './support/solo.ts';
 
 const damaged = (setup = {}) =>
@@ -100,4 +101,70 @@ t.test('D8: no log is elected that ends before a known commit', async (t) => {
       .messages(),
     [],
   );
+});
+
+t.test('the highest position is found in any order', async (t) => {
+  const [low, high] = [
+    { index: 9, term: 1 },
+    { index: 2, term: 2 },
+  ];
+  t.same([highest([low, null, high]), highest([high, low])], [high, high]);
+});
+
+t.test(
+  'a leader steps down only if it lacks what it acknowledged, or what is committed',
+  async (t) => {
+    // Its log ends with entry 2 of term 2.
+    for (const [index, term, role] of [
+      [2, 2, 'leader'],
+      [9, 1, 'leader'],
+      [3, 2, 'follower'],
+      [1, 3, 'follower'],
+    ]) {
+      const [raised, told] = [0, 1].map(() => new Solo().lead().settle(2).raft);
+      raised.raiseFloor({ index, term });
+      told.knownCommit = { index, term };
+      t.same([raised.role, told.role], [role, role], `entry ${index} of term ${term}`);
+    }
+  },
+);
+
+t.test('a follower that lacks entries keeps its leader', async (t) => {
+  const node = new Solo().beaten(2, 1);
+  node.raft.raiseFloor({ index: 5, term: 1 });
+  t.equal(node.leader, 2);
+});
+
+t.test('only a lone voter campaigns as soon as its floor is reached', async (t) => {
+  const rolesOf = (voters) => {
+    const node = new Solo({ voters, floor: { index: 2, term: 1 } });
+    t.ok(node.raft.deadline >= TIMEOUT);
+    node.raft.refill(batch(2, [1]));
+    return node.persist().wait(0).role;
+  };
+  t.same([rolesOf([1]), rolesOf([1, 2, 3])], ['candidate', 'follower']);
+});
+
+t.test(
+  'a refill replaces only conflicting entries that the floor or a later term covers',
+  async (t) => {
+    /** The term afterwards, or false if the entries are refused. */
+    const refilled = (setup, first, terms) => {
+      const { raft } = new Solo({ log: [1, 2, 2], term: 5, ...setup });
+      return raft.refill(batch(first, terms)) && raft.term;
+    };
+    const floor = { index: 9, term: 3 };
+    t.equal(refilled({}, 4, [2]), 5, 'at the end');
+    t.equal(refilled({}, 3, [3]), 6, 'a later term');
+    t.equal(refilled({}, 3, [2, 3]), false, 'no conflict');
+    t.equal(refilled({}, 2, [1, 2]), false, 'no later term');
+    t.equal(refilled({ floor }, 2, [1, 2]), 6, 'below the floor');
+    t.equal(refilled({ base: 3, log: [] }, 3, [3]), false, 'committed');
+  },
+);
+
+t.test('a refill keeps entries beyond the floor that are not yet durable', async (t) => {
+  const node = new Solo({ term: 5, floor: { index: 2, term: 2 } });
+  t.ok(node.raft.refill(batch(2, [2, 2])));
+  t.notOk(node.raft.refill(batch(2, [1])));
 });

@@ -1,6 +1,7 @@
 import t from 'tap';
 import { asNodeId } from '../../src/base/ids.ts';
-import { MAX_RETURN_DELAY, PIPELINE_DELAY } from '../../src/raft/gathering.ts';
+import { Gathering, MAX_RETURN_DELAY, PIPELINE_DELAY } from '../../src/raft/gathering.ts';
+import { isDistant, Pacer } from '../../src/raft/pacing.ts';
 import { Solo } from './support/solo.ts';
 
 const SYNC = 8;
@@ -112,4 +113,91 @@ t.test('a transfer ends the wait, and so does the end of leadership', async (t) 
   const deposed = leader(10, SYNC);
   propose(deposed, 1);
   t.equal(leaving(deposed.beaten(2, 3)), 1);
+});
+
+/**
+ * Each batch has `size` entries and leaves `delay` ms after the last commit; `late` more arrive before its
+ * own commit. Returns a `w` for each batch after which the clients are waited for.
+ */
+function waitsAfter(
+  batches: readonly (readonly [size: number, late?: number])[],
+  delay = 1,
+): string {
+  const gathering = new Gathering();
+  let [now, commit] = [0, 0];
+  const marks = batches.map(([size, late = 0]) => {
+    now += delay;
+    commit += size;
+    gathering.left(now, commit);
+    gathering.committed(++now, commit - size, commit, commit + late);
+    return gathering.waitsUntil(commit, commit + late) > now ? 'w' : '-';
+  });
+  return marks.join('');
+}
+
+t.test(
+  'clients that stay away are waited for ever more rarely, until they come back',
+  async (t) => {
+    t.equal(waitsAfter(Array.from({ length: 9 }, (_, i) => [100 - i])), 'ww-w---w-');
+    t.equal(waitsAfter([[100], [99], [99], [98]]), 'wwww');
+  },
+);
+
+t.test('a quarter of a batch may arrive late, but less after an extended wait', async (t) => {
+  const batches = [[100], [100, 25], [128, 32]];
+  t.equal(waitsAfter(batches, PIPELINE_DELAY), 'www');
+  t.equal(waitsAfter(batches, PIPELINE_DELAY + 1), 'ww-');
+  t.equal(waitsAfter([[100, 50], [99]]), 'ww', 'without a wait, late entries prove nothing');
+});
+
+t.test('with a quick disk it takes 24 clients to wait, and a near majority', async (t) => {
+  t.same([waitsAfter([[23]]), waitsAfter([[24]])], ['-', 'w']);
+  const gathering = new Gathering();
+  gathering.left(0, 100, 50);
+  gathering.committed(50, 0, 100, 100);
+  t.equal(gathering.waitsUntil(100, 101), 0);
+});
+
+t.test('the commit of an earlier batch starts no wait', async (t) => {
+  const gathering = new Gathering();
+  gathering.left(0, 100);
+  gathering.left(2, 110);
+  gathering.committed(3, 0, 100, 110);
+  gathering.committed(4, 100, 110, 110);
+  t.equal(gathering.waitsUntil(110, 111), 0);
+});
+
+t.test('clients that come back extend the wait after a batch of up to 128', async (t) => {
+  const endAfter = (size) => {
+    const gathering = new Gathering();
+    gathering.left(0, size);
+    gathering.committed(10, 0, size, size);
+    gathering.arrived(12, size + 1);
+    return gathering.waitsUntil(size, size + 1);
+  };
+  t.same([endAfter(128), endAfter(129)], [13, 12]);
+});
+
+t.test('one batch at a time measures the disk, when all of it is stored', async (t) => {
+  const gathering = new Gathering();
+  const end = () => gathering.waitsUntil(0, 21);
+  gathering.left(100, 10);
+  gathering.left(102, 20);
+  gathering.stored(103, 9);
+  t.equal(end(), 102 + PIPELINE_DELAY);
+  gathering.stored(103, 10);
+  const measured = end();
+  t.ok(measured > 102 + PIPELINE_DELAY);
+  gathering.stored(104, 20);
+  t.equal(end(), measured);
+});
+
+t.test('only a majority more than four intervals away allows a burst of batches', async (t) => {
+  t.same([isDistant(8, 2), isDistant(9, 2)], [false, true]);
+  const sinceWith = (roundTrip) => {
+    const pacer = new Pacer();
+    pacer.sent(100, 2, roundTrip);
+    return pacer.since;
+  };
+  t.same([sinceWith(8), sinceWith(50)], [100, 50]);
 });

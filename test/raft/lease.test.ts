@@ -215,3 +215,25 @@ t.test('it would if followers did not keep what they promise', (t) => {
   t.throws(replaceInSecret, /R4 reads under a lease/);
   t.end();
 });
+
+t.test('a lone voter holds no lease before it leads', async (t) => {
+  const node = new Solo({ voters: [1], raft: { leases: true } });
+  t.notOk(node.raft.holdsLease(node.now));
+  t.ok(node.lead().raft.holdsLease(node.now));
+});
+
+t.test('the promises of learners make no lease, and a late answer shortens none', async (t) => {
+  const node = new Solo({ learners: [4, 5], raft: { leases: true } }).lead();
+  t.notOk(node.answered(4, 2, 0, 0, 90).answered(5, 2, 0, 0, 90).raft.holdsLease(80));
+  t.ok(node.answered(2, 2, 0, 0, 90).answered(2, 2, 0, 0, 70).raft.holdsLease(80));
+});
+
+t.test('a node that is asked for no promise reports none', async (t) => {
+  t.equal(new Solo().beaten(2, 1, 0, 0, [0, 500]).sent('heartbeat-response')[0].leaseEnd, 0);
+});
+
+t.test('a short promise does not end a longer one', async (t) => {
+  const node = new Solo().beaten(2, 1, 0, 0, [50, 1]).beaten(2, 1, 0, 0, [10, 1]).wait(20);
+  node.raft.campaign();
+  t.equal(node.role, 'follower');
+});

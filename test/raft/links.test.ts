@@ -213,3 +213,36 @@ t.test('a pre-candidate asks again when a connection returns, in either directio
   }
   t.end();
 });
+
+/** How long a follower still waits for its leader, whose link breaks `after` ms from its heartbeat. */
+function waitAfterBreak(setup, after = 0): number {
+  const node = new Solo(setup).beaten(2, 1).wait(after);
+  node.raft.peerUnreachable(2);
+  return node.raft.deadline - node.now;
+}
+
+t.test(
+  'a hasty follower waits less for a lost leader, and a witness as long as ever',
+  async (t) => {
+    t.ok(waitAfterBreak({}) >= TIMEOUT / 8);
+    t.ok(waitAfterBreak({ raft: { isHasty: true } }) < TIMEOUT / 8);
+    t.ok(waitAfterBreak({ witnesses: [1] }) >= 3 * TIMEOUT);
+  },
+);
+
+t.test('a broken link never postpones an election', async (t) => {
+  const usual = new Solo().beaten(2, 1);
+  t.equal(waitAfterBreak({}, usual.raft.deadline - usual.now - 1), 1);
+});
+
+t.test('a follower keeps its leader when it has closed the link itself', async (t) => {
+  const node = new Solo().beaten(2, 1);
+  node.raft.peerUnreachable(2, true);
+  t.equal(node.leader, 2);
+});
+
+t.test('a sign of life counts for the quorum of a leader', async (t) => {
+  const node = new Solo().lead().wait(TIMEOUT);
+  node.raft.peerIsAlive(2);
+  t.equal(node.wait(TIMEOUT).role, 'leader');
+});

@@ -1,5 +1,6 @@
 import t from 'tap';
 import { asLogIndex, asNodeId } from '../../src/base/ids.ts';
+import { TRY_AGAIN_TEXT } from '../../src/base/protocol-texts.ts';
 import {
   type Configuration,
   withLearner,
@@ -79,6 +80,20 @@ t.test('one change of a voter at a time; learners are not bound by it', (t) => {
   t.equal(node.raft.refuseConfiguration(withLearner(configuration, member(4, false))), null);
   node.settle(2);
   t.equal(node.raft.refuseConfiguration(withoutMember(configuration, asNodeId(2))), null);
+  t.end();
+});
+
+t.test('a change of a voter is open until it is committed, however many disks have it', (t) => {
+  const node = new Solo({ voters: [1, 2, 3, 4, 5] }).lead().settle(2, 3, 4, 5);
+  remove(node, 5);
+  const refusal = () =>
+    node.raft.refuseConfiguration(withoutMember(node.raft.configuration, asNodeId(4)));
+  for (const others of [[], [2], [2, 5]]) {
+    node.settle(...others);
+    t.equal(refusal(), 'one voting change only');
+  }
+  node.settle(3);
+  t.equal(refusal(), null);
   t.end();
 });
 
@@ -250,4 +265,56 @@ t.test('a reader that has caught up is not promoted, and commits nothing', (t) =
     /never votes/,
   );
   t.end();
+});
+
+/** A leader whose learners 4 and 5 have caught up, and whose first entry is committed. */
+function withReadyLearners(setup = {}): Solo {
+  return new Solo({ learners: [4, 5], ...setup }).lead().settle(4, 5, 3);
+}
+
+t.test('a witness that leads changes no membership', async (t) => {
+  const { raft } = withReadyLearners({ witnesses: [1, 3] });
+  t.equal(raft.refuseConfiguration(withPromotion(raft.configuration, 4)), TRY_AGAIN_TEXT);
+  t.equal(raft.promotable, 0);
+});
+
+t.test('the last voter with data cannot leave a witness behind', async (t) => {
+  const { raft } = new Solo({ voters: [1, 2], witnesses: [2] }).lead().settle(2);
+  t.match(raft.refuseConfiguration(withoutMember(raft.configuration, 1)), /only witnesses/);
+  const larger = new Solo({ witnesses: [3] }).lead().settle(2).raft;
+  t.equal(larger.refuseConfiguration(withoutMember(larger.configuration, 2)), null);
+});
+
+t.test(
+  'no learner is promoted during a transfer, or beside another change of voters',
+  async (t) => {
+    t.equal(withReadyLearners().raft.promotable, 4);
+    const handing = withReadyLearners().raft;
+    handing.transfer(2);
+    t.equal(handing.promotable, 0);
+    const changing = withReadyLearners();
+    t.equal(changing.propose(withPromotion(changing.raft.configuration, 4)).raft.promotable, 0);
+    t.equal(changing.settle(2, 3).raft.promotable, 5);
+  },
+);
+
+t.test('no learner is promoted before the leader has committed an entry', async (t) => {
+  const node = new Solo({ learners: [4] }).beaten(2, 1, 1).lead().settle(4);
+  t.equal(node.raft.promotable, 0);
+  t.equal(node.settle(2).raft.promotable, 4);
+});
+
+t.test('a learner that is being removed, or has no link, is not promoted', async (t) => {
+  const node = withReadyLearners().propose(configurationOf([1, 2, 3], [5]));
+  t.equal(node.answered(4, 2, 0, 2).raft.promotable, 5);
+  node.raft.peerUnreachable(5);
+  t.equal(node.acknowledged(5, 2, 3).raft.promotable, 0);
+});
+
+t.test('a round of less than T is enough, although the log has grown meanwhile', async (t) => {
+  const promotedAfter = (time) => {
+    const node = new Solo({ learners: [4] }).lead().settle(2).answered(4, 2, 0);
+    return node.propose().wait(time).acknowledged(4, 2, 2).raft.promotable;
+  };
+  t.same([promotedAfter(TIMEOUT - 1), promotedAfter(TIMEOUT)], [4, 0]);
 });

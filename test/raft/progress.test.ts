@@ -62,3 +62,13 @@ t.test('a node that needs a snapshot has nothing on its way, whatever it acknowl
   t.same([progress.state, progress.match, progress.next], ['probe', 5, 9]);
   t.end();
 });
+
+t.test(
+  'a node that has more than was sent is sent what follows, and that is not timed',
+  async (t) => {
+    const progress = new Progress(2, 4, 0);
+    progress.acknowledged(4, 0);
+    progress.acknowledged(5, 10);
+    t.same([progress.next, progress.quickestAnswer], [6, Number.POSITIVE_INFINITY]);
+  },
+);

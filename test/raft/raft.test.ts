@@ -1,6 +1,8 @@
 import t from 'tap';
 import { asMonotonicMs } from '../../src/base/ids.ts';
 import type { Configuration } from '../../src/raft/configuration.ts';
+import { withoutMember } from '../../src/raft/configuration.ts';
+import { nodeIdFromRandom } from '../../src/raft/raft.ts';
 import { Cluster } from './harness.ts';
 import { Solo, TIMEOUT } from './support/solo.ts';
 
@@ -242,4 +244,95 @@ t.test('time does not go backwards', (t) => {
   node.raft.advanceTo(asMonotonicMs(10));
   t.equal(node.raft.now, 50);
   t.end();
+});
+
+t.test('the ids after an index include that of a removed node', async (t) => {
+  const node = new Solo().lead().settle(2);
+  node.propose(withoutMember(node.raft.configuration, 3));
+  t.same(node.raft.idsAfter(0), [1, 2, 3, 1, 2, 3]);
+});
+
+t.test('the progress of data nodes leaves out witnesses and readers', async (t) => {
+  const { raft } = new Solo({ learners: [4, 5], witnesses: [3], readers: [5] }).lead();
+  t.same(
+    raft.dataProgress().map(({ id }) => id),
+    [2, 4],
+  );
+});
+
+t.test('only a leader with data accepts proposals, and only after its no-op', async (t) => {
+  t.notOk(new Solo().raft.acceptsProposals);
+  t.notOk(new Solo({ witnesses: [1] }).lead().raft.acceptsProposals);
+  const node = new Solo();
+  node.raft.campaign();
+  node.persist().voted(2, 2, true);
+  t.same([node.raft.needsNoop, node.raft.acceptsProposals], [true, false]);
+  t.notOk(node.beaten(2, 3).raft.needsNoop, 'a deposed leader owes none');
+});
+
+t.test('a disk step or a message alone is output', async (t) => {
+  t.notOk(new Solo().raft.hasOutput);
+  t.ok(new Solo().beaten(2, 1).raft.hasOutput);
+  t.ok(new Solo().beaten(2, 2).raft.hasOutput);
+});
+
+t.test('a random node id has 31 bits, and is never 0', async (t) => {
+  t.same([0x80000007, 0x80000000].map(nodeIdFromRandom), [7, 1]);
+});
+
+t.test('a learner does not take the only voter for itself', async (t) => {
+  t.ok(new Solo({ voters: [2], learners: [1], isFresh: true }).raft.deadline > 0);
+});
+
+t.test('a node does not campaign once the last voter is being removed', async (t) => {
+  const configurations = [{ index: 2, configuration: { change: null, members: [] } }];
+  const node = new Solo().appended(2, 1, [1, 1], [1], { configurations }).persist();
+  t.equal(node.timeOut().role, 'follower');
+});
+
+t.test('a configuration that arrives again does not replace a newer one', async (t) => {
+  const node = new Solo();
+  const [older, newer] = [3, 2].map((id, i) => ({
+    index: 2 + i,
+    configuration: withoutMember(node.raft.configuration, id),
+  }));
+  node.appended(2, 1, [1, 1], [1, 1], { configurations: [older, newer] });
+  node.appended(2, 1, [1, 1], [1, 1, 1], { configurations: [older, newer] });
+  t.same(node.raft.idsAfter(1), [1, 2, 3, 1, 3, 2]);
+});
+
+t.test('a truncation makes no entry durable', async (t) => {
+  const node = new Solo().appended(2, 1, [1, 1], [1, 1, 1]).appended(3, 2, [3, 1], [2]);
+  t.equal(node.raft.durable, 1);
+});
+
+t.test('a truncation drops no answers', async (t) => {
+  const follower = new Solo({ log: [1, 1], term: 2 }).beaten(2, 2).appended(2, 2, [1, 1], [2]);
+  t.same(follower.recipients('heartbeat-response'), [2]);
+});
+
+t.test(
+  'a compaction drops the unsent appends of the entries that it removes, and no others',
+  async (t) => {
+    const firstsAfter = (base) => {
+      const node = new Solo({ raft: { maxAppendBytes: 1 } }).lead().settle(2);
+      node.propose().settle(2).acknowledged(3, 2, 2).raft.compacted(base);
+      const { messages, snapshots } = node.take();
+      return [messages.map(({ first }) => first), snapshots, node.progressOf(3).state];
+    };
+    t.same(firstsAfter(2), [[3], [], 'replicate']);
+    t.same(firstsAfter(3), [[], [3], 'snapshot']);
+  },
+);
+
+t.test('a deposed leader stores the entries that were gathering', async (t) => {
+  const node = new Solo({ raft: { gathers: true } }).lead().propose();
+  node.raft.resign('a test');
+  t.match(node.take().persists, [{ first: 3, last: 3 }]);
+});
+
+t.test('a compaction keeps the heartbeat for a node whose append it drops', async (t) => {
+  const node = new Solo().lead().settle(2).propose().settle(2).acknowledged(3, 2, 2).wait(25);
+  node.raft.compacted(3);
+  t.same(node.recipients('heartbeat'), [2, 3]);
 });

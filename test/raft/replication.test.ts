@@ -221,3 +221,39 @@ t.test('a node that has forgotten what it had acknowledged is found out', (t) =>
   t.equal(match(), 0, 'is sent it again');
   t.end();
 });
+
+t.test('a follower takes the new term of a leader that was elected again', async (t) => {
+  t.equal(new Solo().beaten(2, 1).beaten(2, 3).raft.term, 3);
+});
+
+t.test('an append of committed entries is answered with all that is committed', async (t) => {
+  const node = new Solo({ log: [1, 1, 1, 1] }).beaten(2, 1, 3).persist();
+  t.match(node.appended(2, 1, [1, 1], [1]).sent('append-response'), [{ success: true, match: 3 }]);
+});
+
+t.test('after a restart a heartbeat commits what the leader knows to be here', async (t) => {
+  const node = new Solo({ log: [1, 1, 1] }).beaten(2, 1, 2);
+  t.equal(node.raft.commit, 2);
+  t.equal(node.sent('heartbeat-response')[0].lastIndex, 3);
+});
+
+t.test('refusals and answers to heartbeats say whether the node may forget', async (t) => {
+  for (const mayForget of [false, true]) {
+    const node = new Solo({ raft: { mayForget } }).appended(2, 1, [5, 1], [1]).beaten(2, 1);
+    t.same(
+      node.messages().map((message) => message.mayForget),
+      [mayForget, mayForget],
+    );
+  }
+});
+
+t.test("a former leader's entries are not acknowledged to the next one", async (t) => {
+  const node = new Solo().appended(2, 1, [1, 1], [1]).beaten(3, 2).persist();
+  t.same(node.sent('append-response'), []);
+});
+
+t.test('entries are acknowledged once, however often the disk reports them', async (t) => {
+  const node = new Solo().appended(2, 1, [1, 1], [1]).persist();
+  t.same(node.recipients('append-response'), [2]);
+  t.same(node.persist().recipients('append-response'), []);
+});

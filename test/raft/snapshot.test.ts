@@ -2,7 +2,7 @@ import t from 'tap';
 import { asLogIndex, asNodeId } from '../../src/base/ids.ts';
 import { withLearner } from '../../src/raft/configuration.ts';
 import { member } from './support/sim-node.ts';
-import { configurationOf, Solo, TIMEOUT } from './support/solo.ts';
+import { configurationOf, Solo, snapshotOf, TIMEOUT } from './support/solo.ts';
 
 /** A leader of term 2 whose log begins after 100 and ends at 103; node 2 has 7 entries. */
 function leaderOfLagging(): Solo {
@@ -226,4 +226,22 @@ t.test('the configuration in force outlives the entry that it was in', (t) => {
   t.equal(node.raft.configuration, third);
   t.equal(node.raft.committedConfiguration, third);
   t.end();
+});
+
+t.test('a snapshot from before the start of the log is stale', async (t) => {
+  t.equal(new Solo({ base: 9 }).raft.offerSnapshot(snapshotOf(5, 1), 1), 'stale');
+});
+
+t.test('loading ends a campaign, and saying the same again changes nothing', async (t) => {
+  const node = new Solo().timeOut();
+  const { raft } = node;
+  const { deadline } = raft;
+  raft.loading = false;
+  t.same([raft.role, raft.deadline], ['pre-candidate', deadline]);
+  raft.loading = true;
+  raft.loading = true;
+  t.same([raft.role, raft.roleCause, raft.deadline], ['follower', 'loading a snapshot', deadline]);
+  const follower = new Solo().raft;
+  follower.loading = true;
+  t.equal(follower.roleCause, '');
 });

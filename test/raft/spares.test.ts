@@ -1,7 +1,7 @@
 import t from 'tap';
 import { asNodeId } from '../../src/base/ids.ts';
 import { BULK_ENTRIES, BULK_SPARE_DELAY, SPARE_DELAY } from '../../src/raft/spares.ts';
-import { Solo, type SoloSetup, TIMEOUT } from './support/solo.ts';
+import { configurationOf, Solo, type SoloSetup, TIMEOUT } from './support/solo.ts';
 
 const INTERVAL = 25;
 
@@ -205,4 +205,94 @@ t.test('a spared node waits longer only while the others commit without it', asy
   node.raft.propose();
   t.same(appendsTo(node), [2]);
   t.same(appendsTo(node.wait(SPARE_DELAY - 2)), [3], 'node 2 has not answered');
+});
+
+function spared(node: Solo): number[] {
+  return [...node.raft.progress()].filter(({ isSpared }) => isSpared).map(({ id }) => id);
+}
+
+/** Whom a leader spares whose followers all answer at once, if `meanwhile` happens before the choice. */
+function sparedAfter(meanwhile: (node: Solo) => unknown, setup: SoloSetup = {}): number[] {
+  const node = new Solo(setup).lead().settle(2, 3, ...(setup.learners ?? []));
+  meanwhile(node);
+  return spared(node.wait(INTERVAL));
+}
+
+t.test('of equally quick nodes, a witness or one that replays is spared', async (t) => {
+  const replay = { kind: 'replay-notice', from: 2, to: 1, term: 2, isReplaying: true };
+  t.same(
+    sparedAfter(() => {}),
+    [3],
+  );
+  t.same(
+    sparedAfter(() => {}, { witnesses: [2] }),
+    [2],
+  );
+  t.same(
+    sparedAfter((node) => node.step(replay)),
+    [2],
+  );
+});
+
+t.test('a leader does not count on a learner, or on a node that it cannot stream to', async (t) => {
+  t.same(
+    sparedAfter(() => {}, { voters: [1, 3], witnesses: [3], learners: [2] }),
+    [2],
+  );
+  t.same(
+    sparedAfter(({ raft }) => raft.peerReachable(2)),
+    [2],
+  );
+  const unlink = (node) => {
+    node.raft.peerUnreachable(2);
+    node.acknowledged(2, 2, 2);
+  };
+  t.same(sparedAfter(unlink), [2]);
+});
+
+t.test('nobody is spared when the others have been silent for two intervals', async (t) => {
+  t.same(
+    sparedAfter((node) => node.wait(INTERVAL)),
+    [],
+  );
+});
+
+t.test('a leader that is being removed needs a majority of the others', async (t) => {
+  t.same(
+    sparedAfter((node) => node.propose(configurationOf([2, 3]))),
+    [],
+  );
+});
+
+t.test(
+  'an append counts against a node once it is unanswered for more than an interval',
+  async (t) => {
+    const hang = (time) => (node) => node.propose().persist().acknowledged(3, 2, 3).wait(time);
+    t.same([sparedAfter(hang(0)), sparedAfter(hang(1))], [[3], [2]]);
+  },
+);
+
+t.test('a spared node takes the place of another only if it is clearly quicker', async (t) => {
+  const sparedWith = (answerTime) => {
+    const node = chosen();
+    Object.assign(node.progressOf(2), { answerTime, lastContact: node.now });
+    Object.assign(node.progressOf(3), { answerTime: 2, lastContact: node.now });
+    return spared(node.wait(INTERVAL));
+  };
+  t.same([sparedWith(4), sparedWith(6)], [[3], [2]]);
+});
+
+t.test('after idle turns a read is asked of all nodes', async (t) => {
+  const node = chosen().wait(INTERVAL - SPARE_DELAY - 10);
+  node.answered(2, 2, 0, 2).answered(3, 2, 0, 2).wait(10).take();
+  for (let i = 0; i < SPARE_DELAY; i++) node.wait(1).take();
+  node.raft.readIndex();
+  t.same(asked(node), [2, 3]);
+});
+
+t.test('a spared node gets at once the one entry that a client waits for', async (t) => {
+  const node = chosen();
+  node.propose().take();
+  node.propose().raft.expedite();
+  t.same(appendsTo(node), [3]);
 });

@@ -141,3 +141,22 @@ t.test('termInRuns finds the run that an index is in', (t) => {
   );
   t.end();
 });
+
+t.test('a truncation beyond the end adds no entries', async (t) => {
+  const log = new TermIndex();
+  log.append(3, 1);
+  log.truncate(9);
+  t.equal(log.last, 3);
+});
+
+t.test('a compaction at the base changes no term', async (t) => {
+  const log = new TermIndex(5, 1);
+  log.compact(5);
+  log.append(7, 1);
+  log.append(9, 2);
+  log.compact(5);
+  t.same(
+    [5, 6, 7, 8, 9].map((index) => log.term(index)),
+    [1, 1, 1, 2, 2],
+  );
+});

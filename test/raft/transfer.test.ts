@@ -143,3 +143,91 @@ t.test('a follower tells its leader of a replay, and campaigns after the others'
   for (const { raft } of [ready, node]) raft.peerUnreachable(2);
   t.ok(node.raft.deadline > ready.raft.deadline + TIMEOUT / 8);
 });
+
+function toldOfReplay(node: Solo, from: number, term = node.raft.term): Solo {
+  return node.step({ kind: 'replay-notice', from, to: 1, term, isReplaying: true });
+}
+
+t.test('the target is told to campaign only when the whole log is committed', async (t) => {
+  const node = new Solo({ voters: [1, 2, 3, 4, 5] }).lead().settle(2);
+  node.raft.transfer(2);
+  t.same(node.recipients('timeout-now'), []);
+  t.same(node.acknowledged(3, 2, 2).recipients('timeout-now'), [2]);
+});
+
+t.test('a witness cannot be the target', async (t) => {
+  t.match(new Solo({ witnesses: [3] }).lead().raft.transfer(3), /witness.* cannot take over/);
+});
+
+t.test(
+  'a witness hands over to a linked node with its whole log, once it has committed',
+  async (t) => {
+    const witness = () => new Solo({ voters: [1, 2, 3, 4, 5], witnesses: [1, 5] }).lead().persist();
+    const node = witness().acknowledged(4, 2, 2);
+    t.equal(node.raft.transferTarget, 0, 'nothing is committed');
+    node.raft.peerUnreachable(4);
+    t.equal(node.acknowledged(5, 2, 2).raft.transferTarget, 0, 'node 4 has no link');
+    t.equal(node.acknowledged(3, 2, 2).raft.transferTarget, 3);
+  },
+);
+
+t.test(
+  'a witness prefers a node that does not replay, unless a transfer has just failed',
+  async (t) => {
+    /** The targets of repeated transfers, which begin `pause` ms after the previous one has failed. */
+    const targetsWith = (replaying, pause) => {
+      const node = new Solo({ witnesses: [1] }).lead().settle(2, 3);
+      const targets = new Set();
+      for (let i = 0; i < 12; i++) {
+        node.wait(TIMEOUT).raft.peerIsAlive(2);
+        node.wait(pause);
+        for (const id of replaying) toldOfReplay(node, id);
+        targets.add(node.answered(2, 2, 0, 2).raft.transferTarget);
+      }
+      return [...targets].sort();
+    };
+    t.same(targetsWith([2], TIMEOUT), [3]);
+    t.same(targetsWith([2], TIMEOUT - 1), [2, 3]);
+    t.same(targetsWith([2, 3], TIMEOUT), [2, 3]);
+  },
+);
+
+t.test('a leader that resigns names a successor if it has a link to one', async (t) => {
+  const named = (unreachable) => {
+    const node = new Solo().lead().settle(3);
+    for (const id of unreachable) node.raft.peerUnreachable(id);
+    const best = node.raft.bestSuccessor;
+    node.raft.resign('a test');
+    return [node.role, best, node.recipients('timeout-now')];
+  };
+  t.same(named([]), ['follower', 3, [3]]);
+  t.same(named([2, 3]), ['follower', 0, []]);
+  const follower = new Solo().beaten(2, 1);
+  follower.raft.resign('a test');
+  t.equal(follower.leader, 2);
+});
+
+t.test('a node that lags is preferred to one that replays only while it answers', async (t) => {
+  const lagging = () => toldOfReplay(new Solo().lead().settle(2, 3).propose().settle(2), 2);
+  t.equal(lagging().wait(49).raft.bestSuccessor, 3);
+  t.equal(lagging().wait(50).raft.bestSuccessor, 2);
+  const { raft } = lagging();
+  raft.peerReachable(3);
+  t.equal(raft.bestSuccessor, 2);
+});
+
+t.test('a follower tells its leader of a replay once in each heartbeat interval', async (t) => {
+  t.notOk(new Solo().raft.setReplaying(true), 'without a leader');
+  t.notOk(new Solo().lead().raft.setReplaying(true), 'as the leader');
+  const node = new Solo().beaten(2, 1);
+  t.same(
+    [0, 24, 1].map((time) => node.wait(time).raft.setReplaying(true)),
+    [true, false, true],
+  );
+});
+
+t.test('a notice of a replay counts only from a member, in the current term', async (t) => {
+  const node = new Solo().lead();
+  t.notOk(toldOfReplay(toldOfReplay(node, 9), 2, 1).raft.isReplaying(2));
+  t.ok(toldOfReplay(node, 2).raft.isReplaying(2));
+});

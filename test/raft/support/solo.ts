@@ -17,9 +17,15 @@ import type { SnapshotPoint } from '../../../src/raft/snapshot.ts';
 import { TermIndex } from '../../../src/raft/term-index.ts';
 
 export interface SoloSetup {
-  /** Default: voters 1, 2, 3. The core under test is node 1. */
+  /** The core under test. Default: node 1. */
+  readonly self?: number;
+  /** Default: voters 1, 2, 3. */
   readonly voters?: readonly number[];
   readonly learners?: readonly number[];
+  /** Some of the voters. */
+  readonly witnesses?: readonly number[];
+  /** Some of the learners. */
+  readonly readers?: readonly number[];
   /** Terms of the entries on its disk, from `base` + 1 on; the configuration is entry `base` + 1. */
   readonly log?: readonly number[];
   readonly base?: number;
@@ -36,12 +42,15 @@ export const TIMEOUT = 100;
 export function configurationOf(
   voters: readonly number[],
   learners: readonly number[] = [],
+  { witnesses = [], readers = [] }: Pick<SoloSetup, 'witnesses' | 'readers'> = {},
 ): Configuration {
   const member = (id: number, voting: boolean): Member => ({
     id: asNodeId(id),
     host: 'host',
     port: id,
     voting,
+    ...(witnesses.includes(id) && { isWitness: true }),
+    ...(readers.includes(id) && { isReader: true }),
   });
   return {
     change: null,
@@ -73,12 +82,14 @@ export function batch(
   return { first: asLogIndex(first), last, runs, configurations, body: null };
 }
 
-/** One core, node 1, whose messages, disk and clock are driven by the test. */
+/** One core, whose messages, disk and clock are driven by the test. */
 export class Solo {
   readonly raft: Raft;
   now = 0;
   /** Newest step of the disk queue. */
   sequence = 0;
+  /** The size of each entry. Null: an entry takes a byte of an append, and an append a byte of the window. */
+  entryBytes: number | null = null;
 
   constructor(setup: SoloSetup = {}) {
     const base = setup.base ?? 0;
@@ -88,7 +99,7 @@ export class Solo {
       log.append(asLogIndex(base + i + 1), asTerm(term));
     });
     this.raft = new Raft({
-      self: asNodeId(1),
+      self: asNodeId(setup.self ?? 1),
       options: {
         electionTimeout: TIMEOUT,
         heartbeatInterval: 25,
@@ -100,12 +111,7 @@ export class Solo {
         ...setup.raft,
       },
       random: new Prng(1, 2),
-      sizes: {
-        reach: (first, maxBytes) => ({
-          last: asLogIndex(Math.max(first, Math.min(first + maxBytes - 1, this.raft.last))),
-          bytes: 1,
-        }),
-      },
+      sizes: { reach: (first, maxBytes) => this.#reach(first, maxBytes) },
       now: asMonotonicMs(0),
       restored: {
         hardState: {
@@ -116,7 +122,7 @@ export class Solo {
         configurations: [
           {
             index: asLogIndex(base + 1),
-            configuration: configurationOf(setup.voters ?? [1, 2, 3], setup.learners),
+            configuration: configurationOf(setup.voters ?? [1, 2, 3], setup.learners, setup),
           },
         ],
         commit: asLogIndex(base),
@@ -126,6 +132,12 @@ export class Solo {
     // It may have promised something before it started; that is over.
     if (setup.isFresh !== true) this.now = TIMEOUT / 2;
     this.raft.advanceTo(asMonotonicMs(this.now));
+  }
+
+  #reach(first: number, maxBytes: number) {
+    const fitting = Math.floor(maxBytes / (this.entryBytes ?? 1));
+    const last = asLogIndex(Math.max(first, Math.min(first + fitting - 1, this.raft.last)));
+    return { last, bytes: this.entryBytes === null ? 1 : (last - first + 1) * this.entryBytes };
   }
 
   /** All effects since the last call. */
@@ -168,7 +180,7 @@ export class Solo {
   }
 
   #envelope(from: number, term: number): { from: never; to: never; term: never } {
-    return { from: asNodeId(from), to: asNodeId(1), term: asTerm(term) } as never;
+    return { from: asNodeId(from), to: this.raft.self, term: asTerm(term) } as never;
   }
 
   askedForVote(
@@ -279,7 +291,7 @@ export class Solo {
     });
   }
 
-  /** Node 1 becomes leader of the next term, with all votes, and proposes its no-op. */
+  /** The node becomes leader of the next term, with all votes, and proposes its no-op. */
   lead(): this {
     this.raft.campaign();
     this.persist();
@@ -291,6 +303,23 @@ export class Solo {
     if (this.raft.needsNoop) this.raft.propose();
     this.take();
     return this;
+  }
+
+  /** On a leader: appends an entry, or a configuration. */
+  propose(configuration?: Configuration): this {
+    if (configuration === undefined) this.raft.propose();
+    else this.raft.proposeConfiguration(configuration);
+    return this;
+  }
+
+  /** The nodes to which {@link messages} has one of this kind. */
+  recipients(kind: Message['kind']): number[] {
+    return this.sent(kind).map(({ to }) => to);
+  }
+
+  /** Time passes until a follower asks for pre-votes. */
+  timeOut(): this {
+    return this.wait(this.raft.deadline - this.now);
   }
 
   /** On a leader: makes everything so far durable here and on `others`. */
