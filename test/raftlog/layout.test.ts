@@ -1,4 +1,5 @@
 import t from 'tap';
+import { crc32c } from '../../raftlog/bytes.ts';
 import {
   type BatchHead,
   decodeBatchHead,
@@ -67,5 +68,40 @@ t.test('a batch header with a changed bit is none', async (t) => {
       if (decodeBatchHead(bytes, 6, HEAD.offset, 99) !== null) t.fail(`byte ${at}, bit ${bit}`);
       bytes[at] = (bytes[at] as number) ^ (1 << bit);
     }
+  }
+});
+
+t.test('a file header has only the fields that were written', async (t) => {
+  const variants = [
+    { clusterId: '', secret: '' },
+    { secret: '00ab'.repeat(16) },
+    { contentVersion: 2 },
+    { contentVersion: 1, part: 'next' },
+  ];
+  for (const fields of variants) {
+    const { identity: _, ...header } = decodeFileHeader(
+      encodeFileHeader({ ...HEADER, ...fields }),
+    ).header;
+    t.strictSame(header, { ...HEADER, ...fields });
+  }
+});
+
+t.test('a file header of version 0 or of an unknown part is no log', async (t) => {
+  const kindWith = (at, value) => {
+    const bytes = encodeFileHeader({ ...HEADER, part: 'head' });
+    bytes.writeUInt32LE(value, at);
+    bytes.writeUInt32LE(crc32c(bytes, 16, 128, crc32c(bytes, 0, 12, 0)), 12);
+    return decodeFileHeader(bytes).kind;
+  };
+  t.same([kindWith(8, 0), kindWith(124, 3)], ['other-version', 'damaged-header']);
+});
+
+t.test('a batch header with unknown flags or an unsafe number is none', async (t) => {
+  // The highest bytes of the term, the first index, the length and the flags.
+  for (const at of [31, 39, 47, 59]) {
+    const bytes = encoded(HEAD).subarray(6);
+    bytes[at] = 0x40;
+    bytes.writeUInt32LE(crc32c(bytes, 8, 64, 99), 4);
+    t.equal(decodeBatchHead(bytes, 0, HEAD.offset, 99), null);
   }
 });

@@ -1,6 +1,8 @@
 import t from 'tap';
+import { recordCrc32c } from '../../raftlog/bytes.ts';
 import {
   checkRecord,
+  checkRecordHeader,
   checkRecords,
   payloadStart,
   RECORD_HEADER_BYTES,
@@ -11,6 +13,7 @@ import {
   recordTerm,
   sealRecord,
 } from '../../raftlog/record.ts';
+import { encode } from './log-fixture.ts';
 
 function record(text: string, chain = 0): Buffer {
   const payload = Buffer.from(text);
@@ -81,3 +84,26 @@ for (const count of [1, 7, 8, 20]) {
     );
   });
 }
+
+t.test('a run may be empty, end without a payload, or be too large to check at once', async (t) => {
+  for (const texts of [[], Array(8).fill(''), Array(8).fill('x'.repeat(70_000))])
+    t.equal(checkRecords(encode(1, 1, texts, 0), texts.length, 0)?.length, texts.length);
+});
+
+t.test('a count that the bytes cannot hold is refused before anything is allocated', async (t) => {
+  t.equal(checkRecords(record('x'), 2 ** 32, 0), null);
+});
+
+t.test(
+  'a header with unknown flags or an unsafe number is refused despite its checksum',
+  async (t) => {
+    const isAcceptedWith = (at) => {
+      const bytes = encode(1, 1, [''], 0);
+      bytes[at] = 0x40;
+      bytes.writeUInt32LE(recordCrc32c(bytes, 0, 8, 32, 0) >>> 0, 4);
+      return checkRecordHeader(bytes, 0);
+    };
+    t.ok(isAcceptedWith(12), 'any kind');
+    t.same([13, 14, 15, 23, 31].filter(isAcceptedWith), []);
+  },
+);

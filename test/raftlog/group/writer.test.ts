@@ -76,3 +76,36 @@ t.test('another file is written from its end on', async (t) => {
   t.equal(group.file, other);
   t.equal(files.bytes('/other').length, 150);
 });
+
+t.test(
+  'zeros are written ahead only when they are used up, cut off or in another file',
+  async (t) => {
+    const { files, group } = writer(4096);
+    const sizeAfter = (bytes: number): number => {
+      group.write([batch(1, bytes - 64)], 0, true);
+      return group.file.size();
+    };
+    t.same([sizeAfter(100), sizeAfter(8092), sizeAfter(100)], [8192, 8192, 16_384]);
+    group.cutTail();
+    t.equal(sizeAfter(100), 16_384);
+    group.replaceFile(files.open('/other', { create: true }), 8, 0);
+    t.equal(sizeAfter(100), 8192);
+  },
+);
+
+t.test('without space for zeros all batches are written, and zeros pause', async (t) => {
+  const tight = () => {
+    const { files, group } = writer(4096);
+    files.space = 200;
+    t.equal(group.write([batch(1, 36), batch(2, 36)], 0, true).count, 2);
+    files.space = Number.POSITIVE_INFINITY;
+    return { files, group };
+  };
+  const { group } = tight();
+  group.write([batch(3, 4096 - 200 - 64)], 0, true);
+  t.equal(group.file.size(), 8192, 'until the log has grown by their size');
+  const moved = tight();
+  moved.group.replaceFile(moved.files.open('/other', { create: true }), 8, 0);
+  moved.group.write([batch(3, 36)], 0, true);
+  t.equal(moved.group.file.size(), 8192, 'or goes on in another file');
+});
