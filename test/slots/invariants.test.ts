@@ -5,6 +5,7 @@ import { Keyspace } from '../../src/keyspace/keyspace.ts';
 import { assertChange } from '../../src/slots/invariants.ts';
 import { normalized } from '../../src/slots/ranges.ts';
 import { firstState } from '../../src/slots/state.ts';
+import { held, slots, stateWith } from './fixture.ts';
 
 const GROUPS = ['a', 'b', 'c'];
 const SLOTS = 4;
@@ -77,4 +78,16 @@ t.test('a change that breaks an invariant does', async (t) => {
   t.throws(() => assertChange(before, resumed, { ...nothing, gains: [slot(1)] }), {
     message: /H4/,
   });
+});
+
+t.test("a promise may not be weakened, and an orchestrator's map is not checked", async (t) => {
+  const nothing = { gains: [], releases: [] };
+  const before = stateWith({ declined: [slots(0, 0, 2)] });
+  t.throws(
+    () => assertChange(before, stateWith({ declined: [slots(0, 0)] }), nothing),
+    /H1: declined/,
+  );
+  t.doesNotThrow(() =>
+    assertChange({ ...before, external: {} }, stateWith({ ranges: [held('c', 0, 9)] }), nothing),
+  );
 });

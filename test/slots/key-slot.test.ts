@@ -1,5 +1,5 @@
 import t from 'tap';
-import { keySlot } from '../../src/slots/key-slot.ts';
+import { hashedPart, indexOf, keySlot, slotOfKey } from '../../src/slots/key-slot.ts';
 
 function slot(key: string): number {
   const bytes = Buffer.from(`xx${key}yy`, 'latin1');
@@ -22,4 +22,13 @@ t.test('a hash tag decides if it is not empty', async (t) => {
   t.not(slot('{}foo'), slot('foo'));
   t.not(slot('{foo'), slot('foo'));
   t.not(slot('foo}'), slot('foo'));
+});
+
+t.test('a closing brace without an opening one makes no tag', async (t) => {
+  const key = 'foo}bar';
+  t.same([hashedPart(key), slotOfKey(key), keySlot(Buffer.from(key), 0, 7)], [key, 7223, 7223]);
+});
+
+t.test('a search for a byte ends before the end', async (t) => {
+  t.equal(indexOf(Buffer.from('{a}'), 0x7d, 0, 2), -1);
 });

@@ -11,7 +11,15 @@ import {
 } from '../../src/server/groups/placement/suggestions.ts';
 import { rulesConflict } from '../../src/slots/directory.ts';
 import { NO_SLOT, SEVERAL_SLOTS, slotOfKey } from '../../src/slots/key-slot.ts';
-import { MAX_RULES, RuleTable } from '../../src/slots/placement.ts';
+import {
+  automaticRules,
+  hasSameAutomaticRules,
+  hasSameManualRules,
+  isSamePlacement,
+  MAX_RULES,
+  needsFourthLevel,
+  RuleTable,
+} from '../../src/slots/placement.ts';
 import { ALL_SLOTS } from '../../src/slots/ranges.ts';
 import { changedRules, nextPlacement, WATCHED_EPOCHS } from '../../src/slots/rule-changes.ts';
 import { SlotView } from '../../src/slots/slot-view.ts';
@@ -134,4 +142,65 @@ t.test('an automatic rule goes by the hash tag, and a manual one by the name', a
       [slot, slot],
       key,
     );
+});
+
+const MANUAL = { prefix: 'm:', slot: 1 };
+const AUTOMATIC = { prefix: 'a:', slot: 2, isAutomatic: true };
+const placed = (...list) => ({ version: list.length, epochShift: 0, rules: list });
+
+t.test('zones, automatic rules and spread prefixes need level 4', async (t) => {
+  const all = [
+    placed(MANUAL),
+    placed(AUTOMATIC),
+    placed({ ...MANUAL, zone: 'z' }),
+    { ...placed(), spread: [] },
+  ];
+  t.same(
+    all.map((placement) => needsFourthLevel(placement)),
+    [false, true, true, true],
+  );
+});
+
+t.test('manual and automatic rules are compared apart', async (t) => {
+  const [manual, both, automatic] = [placed(MANUAL), placed(MANUAL, AUTOMATIC), placed(AUTOMATIC)];
+  t.same(automaticRules(both), [AUTOMATIC]);
+  t.same(
+    [manual, automatic].map((other) => hasSameAutomaticRules(both, other)),
+    [false, true],
+  );
+  t.same(
+    [manual, automatic].map((other) => hasSameManualRules(both, other)),
+    [true, false],
+  );
+  t.ok(hasSameManualRules(manual, both));
+  t.ok(isSamePlacement(manual, placed(MANUAL)));
+  t.notOk(
+    hasSameManualRules(manual, { ...manual, version: 9 }),
+    'below level 4 the version counts',
+  );
+});
+
+t.test('a table knows the slots of its automatic rules', async (t) => {
+  const tables = [[MANUAL], [MANUAL, AUTOMATIC]].map((list) => new RuleTable(list));
+  t.same(
+    tables.map(({ hasAutomatic }) => hasAutomatic),
+    [false, true],
+  );
+  t.same(
+    [1, 2].map((slot) => tables[1].isAutomatic(slot)),
+    [false, true],
+  );
+});
+
+t.test('a closing brace alone does not make the bytes before a key its hash tag', async (t) => {
+  t.equal(new RuleTable([AUTOMATIC]).slotAt(0, Buffer.from('a:x}'), 2, 4), slotOfKey('x}'));
+});
+
+t.test('one rule with a zone, or with a longer prefix, is enough', async (t) => {
+  const two = [
+    { prefix: 'qa', slot: 1, zone: 'z' },
+    { prefix: 'qbc', slot: 2 },
+  ];
+  t.ok(needsFourthLevel({ rules: two }));
+  t.ok(new RuleTable(two).hasPrefixUnder('qb'));
 });

@@ -4,8 +4,10 @@ import { keySlot, slotOfKey } from '../../src/slots/key-slot.ts';
 import {
   countSlots,
   formatRanges,
+  isOrdered,
   normalized,
   rangeAt,
+  segments,
   slotsOf,
   within,
   without,
@@ -43,4 +45,18 @@ t.test('a key has the same slot as a string and as bytes', async (t) => {
   for (const key of ['', 'foo', '{a}b', 'a{}b', '{{a}}', 'a{b', '}a{b}', '\xff{\x00}']) {
     t.equal(slotOfKey(key), keySlot(Buffer.from(key, 'latin1'), 0, key.length), key);
   }
+});
+
+const listOf = (...pairs) => pairs.map(([first, last]) => ({ first, last }));
+
+t.test('a list is ordered if no range is empty or touches the one before', async (t) => {
+  const lists = [listOf([0, 0], [1, 5]), listOf([1, 0]), listOf([0, 1], [1, 5])];
+  t.same(lists.map(isOrdered), [true, false, false]);
+});
+
+t.test('a gap in both lists is no segment', async (t) => {
+  t.same(
+    segments(listOf([2, 3]), listOf([7, 8])).map(({ first }) => first),
+    [2, 7],
+  );
 });

@@ -101,7 +101,36 @@ t.test('locks, decisions and fences are bounded', async (t) => {
   for (let i = 0; i < LIMITS.decisions; i++) ledger.commit(decisionOf(`d${i}`));
   const free = claim([LIMITS.locks]);
   t.same([ledger.mayLock('t', free), ledger.mayDecide('t', free, 1)], [false, 'busy']);
+  t.ok(ledger.mayLock('l0', free), 'a lock that replaces another needs no room');
   ledger.unlock('l0');
   ledger.forget('d0');
   t.same([ledger.mayLock('t', free), ledger.mayDecide('t', free, 1)], [true, 'ok']);
 });
+
+t.test('a restored group ends only its shared locks', async (t) => {
+  const { ledger } = empty();
+  ledger.lock(lockOf('reader', [1], true));
+  ledger.lock(lockOf('writer', [2]));
+  ledger.unlockReaders();
+  t.same([...ledger.locks.keys()], ['writer']);
+});
+
+t.test('forgetting an unknown decision stores nothing', async (t) => {
+  const saved = [];
+  new Ledger((name) => saved.push(name)).forget('t');
+  t.same(saved, []);
+});
+
+t.test(
+  'the locks of a slot hold back their first deadline, and keep it from leaving',
+  async (t) => {
+    const { ledger } = empty();
+    ledger.lock({ ...lockOf('t', [1, 2], true), until: 70 });
+    ledger.lock({ ...lockOf('u', [2], true), until: 60 });
+    t.same(
+      [1, 2, 3].map((slot) => ledger.heldDeadline(slot)),
+      [70, 60, Infinity],
+    );
+    t.ok(ledger.locksAnyOf([{ first: 0, last: 1 }]), 'although the lock has other slots too');
+  },
+);

@@ -43,3 +43,12 @@ t.test('claims are listed in the order of their arrival', async (t) => {
   table.delete(CLAIMS[0]);
   t.same(table.all(), CLAIMS.slice(1).reverse());
 });
+
+t.test('a shared lock excludes readers once a key under it is due to expire', async (t) => {
+  const table = new LockTable();
+  const lock = { slots: [1], isShared: true, until: 5 };
+  table.add(lock);
+  const conflictAt = (time, counts) =>
+    table.conflict({ slots: [1], isShared: true }, undefined, counts, time);
+  t.same([conflictAt(4), conflictAt(5), conflictAt(5, () => false)], [undefined, lock, undefined]);
+});
