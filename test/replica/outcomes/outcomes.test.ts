@@ -1,6 +1,11 @@
 import t from 'tap';
 import { EntryHeader } from '../../../src/replica/entry-header.ts';
-import { MAX_OUTCOME_BYTES, Outcomes } from '../../../src/replica/outcomes/outcomes.ts';
+import {
+  FIRST_FOREIGN_NODE,
+  MAX_OUTCOME_BYTES,
+  Outcomes,
+} from '../../../src/replica/outcomes/outcomes.ts';
+import { replyBytes } from '../../../src/resp/encoder.ts';
 
 function header(fields) {
   return Object.assign(new EntryHeader(), { node: 1, incarnation: 7 }, fields);
@@ -9,18 +14,19 @@ function header(fields) {
 /** The outcomes on node `self`, and what its listener hears. */
 function node(self, incarnation = 7) {
   const heard = [];
+  const applying = [];
   const outcomes = new Outcomes(self, incarnation, {
-    applying: () => {},
+    applying: (sequence) => applying.push(sequence),
     parked: (sequence) => heard.push(`parked ${sequence}`),
     ended: (sequence, reply) => heard.push(`${sequence}: ${reply?.bytes?.length ?? reply}`),
     skipped: (isComplete) => heard.push(isComplete ? 'complete' : 'incomplete'),
   });
   const apply = (index, reply, fields) => {
     const entry = header({ sequence: index, ...fields });
-    outcomes.begin(entry, 0);
+    outcomes.begin(entry, 0, index - 1);
     outcomes.ended(entry, index, reply);
   };
-  return { outcomes, heard, apply };
+  return { outcomes, heard, applying, apply };
 }
 
 t.test('a snapshot tells a node what it has not acknowledged', async (t) => {
@@ -65,4 +71,111 @@ t.test('a restarted node hears nothing of its earlier process', async (t) => {
   );
   leader.outcomes.retain([{ id: 2 }]);
   t.same(leader.outcomes.save(), []);
+});
+
+const nodesOf = ({ outcomes }) => outcomes.save().map(({ node }) => node);
+
+/** A reply of this many bytes. */
+function replyOf(bytes: number): Buffer {
+  const buffer = Buffer.alloc(bytes);
+  return buffer.subarray(replyBytes(buffer) - bytes);
+}
+
+t.test(
+  'a node hears of its own commands at once, and keeps only the replies of others',
+  async (t) => {
+    const { outcomes, heard, applying, apply } = node(1);
+    apply(1, 'own');
+    apply(2, 'other', { node: 2 });
+    t.same([applying, heard], [[1], ['1: own']]);
+    t.same([outcomes.of(1).outcomes, outcomes.of(1).droppedUpTo], [[], 1]);
+    t.same([outcomes.of(2).outcomes.length, outcomes.of(3)], [1, undefined]);
+  },
+);
+
+t.test('of a reply beyond half the bound only the fact is kept, and takes no room', async (t) => {
+  const [leader, origin] = [node(2), node(1)];
+  leader.apply(1, replyOf(MAX_OUTCOME_BYTES / 2));
+  leader.apply(2, replyOf(MAX_OUTCOME_BYTES / 2 + 1));
+  origin.outcomes.restore(leader.outcomes.save(), [], 0);
+  t.match(origin.heard, ['complete', /^1: \d+$/, '2: undefined']);
+});
+
+t.test('outcomes may fill the bound exactly', async (t) => {
+  const leader = node(2);
+  for (const index of [1, 2]) leader.apply(index, replyOf(MAX_OUTCOME_BYTES / 2 - 64));
+  t.equal(leader.outcomes.of(1).droppedUpTo, 0);
+});
+
+t.test('a new history is complete for a member, and not for a node of another group', async (t) => {
+  const leader = node(2);
+  leader.apply(5, 1);
+  leader.apply(6, 1, { node: FIRST_FOREIGN_NODE });
+  leader.apply(7, 1, { node: 3 });
+  t.same(
+    leader.outcomes.save().map(({ droppedUpTo }) => droppedUpTo),
+    [0, 5, 0],
+  );
+  leader.outcomes.retain([{ id: 1 }]);
+  t.same(nodesOf(leader), [1, FIRST_FOREIGN_NODE]);
+});
+
+t.test(
+  'a node of another group is forgotten after 50 million entries without one of its own',
+  async (t) => {
+    const [restored, old, ...later] = [3, 0, 1, 2].map((i) => FIRST_FOREIGN_NODE + i);
+    const leader = node(2);
+    leader.outcomes.restore(
+      [{ node: restored, incarnation: 7, droppedUpTo: 0, outcomes: [] }],
+      [],
+      0,
+    );
+    leader.apply(9, 1);
+    leader.apply(10, 1, { node: old });
+    leader.apply(50_000_010, 1, { node: later[0] });
+    t.ok(nodesOf(leader).includes(old));
+    leader.apply(50_000_011, 1, { node: later[1] });
+    t.same(nodesOf(leader), [restored, 1, ...later]);
+  },
+);
+
+t.test(
+  'beyond 1024 nodes of other groups, the one that was used longest ago is forgotten',
+  async (t) => {
+    const leader = node(2);
+    const saved = Array.from({ length: 1024 }, (_, i) => ({
+      node: FIRST_FOREIGN_NODE + i,
+      outcomes: [],
+    }));
+    leader.outcomes.restore(saved, [], 0);
+    for (const i of [1024, 1025]) leader.apply(i, 1, { node: FIRST_FOREIGN_NODE + i });
+    t.same(
+      nodesOf(leader)
+        .slice(1022)
+        .map((id) => id - FIRST_FOREIGN_NODE),
+      [1022, 1024, 1025],
+    );
+  },
+);
+
+t.test('a node may have acknowledged all its outcomes', async (t) => {
+  const leader = node(2);
+  leader.apply(1, 1);
+  leader.apply(2, 1, { acknowledged: 1 });
+  t.match(leader.outcomes.of(1).outcomes, { length: 1, 0: [2] });
+});
+
+t.test('a snapshot replaces the outcomes, which its node can then tell as a leader', async (t) => {
+  const [leader, next] = [node(2), node(3)];
+  leader.apply(5, 'kept', { node: FIRST_FOREIGN_NODE });
+  next.apply(1, 'replaced');
+  next.outcomes.restore(leader.outcomes.save(), [], 1);
+  t.same(next.outcomes.save(), leader.outcomes.save());
+});
+
+t.test('the outcomes of every member stay when another is removed', async (t) => {
+  const leader = node(2);
+  for (const id of [1, 3, 4]) leader.apply(id, 1, { node: id });
+  leader.outcomes.retain([{ id: 1 }, { id: 2 }, { id: 3 }]);
+  t.same(nodesOf(leader), [1, 3]);
 });
