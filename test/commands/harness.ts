@@ -34,6 +34,11 @@ export class Harness {
   entryBytes: number = DEFAULT_ENTRY_BYTES;
   #index = 0;
   #random = new Prng(1, 2);
+  readonly #table: CommandTable;
+
+  constructor(commands: CommandTable = table) {
+    this.#table = commands;
+  }
 
   /** Runs a command and returns its reply as a RESP2 client would see it. */
   call(...words: readonly (string | Uint8Array)[]): unknown {
@@ -42,7 +47,7 @@ export class Harness {
 
   reply(...words: readonly (string | Uint8Array)[]): Reply {
     const args = Args.of(words);
-    const command = table.resolveInternal(args);
+    const command = this.#table.resolveInternal(args);
     if (isError(command)) return command;
     const wrong = arityError(command, args);
     if (wrong !== null) return wrong;
