@@ -31,7 +31,7 @@ SMALL_BENCH := KEYS=20000 ROUNDS=1 TURNS=1 KILLS=1 TIME=5 DURATION=2 MEGABYTES=5
 FUZZ := $(addprefix keyspace/json/,parse select regex encodings/load) commands/json/draft commands/json/define \
   resp/fuzz redis-files/import server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential \
   $(addprefix search/query/,search parser scoring patterns/patterns)
-SIMULATIONS := raft/random raft/witness slots/hand-over slots/commit/search $(addprefix sim/,swarm/clients/queues failover/seamless upgrades/divergence \
+SIMULATIONS := raft/random raft/witness slots/hand-over-search slots/commit/search $(addprefix sim/,swarm/clients/queues failover/seamless upgrades/divergence \
   bootstrap/first-starts witness/placement-runs groups/plain-clients)
 APPS := dist/test/system/applications/% dist/test/system/failover/%
 CRASHES := sim/disks/bound/making-way sim/disks/repair/crashes raftlog/segments/crashes sim/disks/crash-points sim/disks/crash-snapshots sim/disks/snapshot-faults sim/disks/damaged-snapshot sim/groups/power-cuts
@@ -52,7 +52,7 @@ APPLICATION_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen
 PREVIOUS = $(CURDIR)/tmp/balsa-$(shell git rev-parse --short --verify '$(FROM)^{commit}')
 
 .PHONY: help cluster cluster-clean build lint test bench bench-against bench-check swarm swarm-cover sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-cross jepsen-regions jepsen-matrix
-.PHONY: soak compile test-costs check-release conformance-json conformance-search damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
+.PHONY: soak compile test-costs check-release conformance-json conformance-search damage programs typecheck test-long coverage mutants test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
 
 help:
 	@echo 'make TARGET [NAME=value ...]'
@@ -130,6 +130,9 @@ coverage: build  ## runs all tests but those of `make apps`, and prints which sh
 	@rm -rf .tap/coverage
 	@COVERAGE=.tap/coverage $(SUITE) -t 1800 $(filter-out $(APPS),$(TESTS))
 	@node dist/test/support/coverage/report.js .tap/coverage '$(ONLY)'
+
+mutants: build  ## changes one condition or statement at a time in the code that the guarantees rest on; its tests must fail (ONLY=)
+	@node dist/test/mutants/main.js '$(ONLY)'
 
 test-deploy:  ## console, metrics and deploy/ with Chromium, Prometheus, Helm and more; installs them
 	@tools/test-deploy

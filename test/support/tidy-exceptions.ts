@@ -70,10 +70,13 @@ export const TESTS_WITHOUT_A_SOURCE: readonly string[] = [
   'test/raftlog/format.test.ts',
   'test/raftlog/full-disk-runs.test.ts',
   'test/raftlog/full-disk.test.ts',
+  'test/raftlog/group/queue.test.ts',
   'test/raftlog/power-cut.test.ts',
   'test/raftlog/segments/crashes.test.ts',
   'test/resp/fuzz.test.ts',
+  'test/server/dispatch/read-barriers.test.ts',
   'test/server/hostile-input.test.ts',
+  'test/server/proxy/client-steps.test.ts',
   'test/support/suite.test.ts',
 ];
 

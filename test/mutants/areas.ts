@@ -1,0 +1,107 @@
+export interface Area {
+  /** Files, and folders with a trailing slash. */
+  readonly sources: readonly string[];
+  /** Paths below test/ without `.test.ts`. They are played in this order, so the cheap ones come first. */
+  readonly tests: readonly string[];
+  /** No statement is removed from its sources, since its tests do not yet notice all of those mutants. */
+  readonly keepsStatements?: true;
+}
+
+function within(folder: string, names: string): string[] {
+  return names.split(/\s+/).map((name) => `${folder}/${name}`);
+}
+
+/** The code that the guarantees rest on, and the tests that must notice a change in it. */
+export const AREAS: Readonly<Record<string, Area>> = {
+  raft: {
+    sources: ['src/raft/'],
+    keepsStatements: true,
+    tests: within(
+      'raft',
+      `append-window commit-notices configuration configurations heartbeat progress quorum term-index
+      raft election leader sending timers replication disk-queue floor gathering install links membership reads snapshot
+      spares transfer lease transcripts`,
+    ),
+  },
+  raftlog: {
+    sources: within(
+      'raftlog',
+      `open.ts recovery.ts scan.ts batch-rules.ts survey.ts examine.ts record.ts layout.ts write-again.ts
+      segments/head.ts segments/names.ts`,
+    ),
+    tests: within(
+      'raftlog',
+      `batch-rules record layout open survey recovery contradiction format index-file inspect log segments/head
+      segments/names segments/segments`,
+    ),
+  },
+  syncs: {
+    sources: ['raftlog/group/'],
+    tests: within(
+      'raftlog',
+      'group/encoder group/writer group/queue group/commit full-disk compaction compaction-full',
+    ),
+  },
+  slots: {
+    sources: ['src/slots/'],
+    tests: within(
+      'slots',
+      `key-slot ranges state hand-over directory rule-changes slot-view unsharding commit/time
+      commit/lock-table commit/attempt commit/recovery placement commit/ledger invariants`,
+    ),
+  },
+  reads: {
+    sources: within('src/server/dispatch', 'reads.ts read-slots.ts'),
+    tests: within('server/dispatch', 'read-barriers read-slots'),
+  },
+  staleness: {
+    sources: [
+      'src/replica/reads/',
+      ...within('src/server', 'policy/staleness.ts dispatch/follower-reads.ts'),
+    ],
+    tests: [
+      ...within('replica/reads', 'freshness lease read-indexes'),
+      ...within('server', 'policy/staleness dispatch/follower-reads'),
+    ],
+  },
+  copies: {
+    sources: [
+      ...within('src/commands', 'feed/ancestry.ts feed/position.ts follow/state.ts'),
+      ...within(
+        'src/server/replication/cluster',
+        'acknowledgements.ts cursor.ts relations.ts stored-offsets.ts',
+      ),
+      'src/server/dispatch/copies.ts',
+    ],
+    tests: [
+      ...within('commands', 'feed/position feed/ancestry follow/state'),
+      ...within('server/replication/cluster', 'stored-offsets relations acknowledgements'),
+      'server/dispatch/copies',
+    ],
+  },
+  proxy: {
+    sources: [
+      'src/replica/outcomes/',
+      ...within('src/server/proxy', 'client.ts client-queue.ts fates.ts in-doubt.ts resending.ts'),
+    ],
+    tests: [
+      ...within('replica/outcomes', 'interruption saved outcomes'),
+      ...within('server/proxy', 'client-queue fates in-doubt resending client-steps client'),
+    ],
+  },
+  relayed: {
+    sources: within('src/server/proxy', 'proxied-client.ts server.ts'),
+    tests: within('server/proxy', 'proxied-client server'),
+  },
+  links: {
+    sources: [
+      ...within('src/server/proxy', 'link.ts leader-link.ts member-link.ts'),
+      'src/server/groups/proxy/group-link.ts',
+    ],
+    tests: [...within('server/proxy', 'leader-link member-link'), 'server/groups/proxy/group-link'],
+  },
+  pipelines: {
+    sources: ['src/server/groups/pipelines/'],
+    tests: within('server/groups/pipelines', 'stretch batch batches'),
+  },
+};
