@@ -285,6 +285,10 @@ export class Keyspace {
     return this.#state.interests;
   }
 
+  get observer(): KeyObserver | null {
+    return this.#observer;
+  }
+
   /** Hears of every change to a key from now on. */
   set observer(observer: KeyObserver | null) {
     this.#observer = observer;

@@ -41,6 +41,18 @@ export class SimInode {
     return this.#changes.length > 0;
   }
 
+  /** The contents, without a copy. Valid until the next change. */
+  get view(): Buffer {
+    return this.#bytes.subarray(0, this.#size);
+  }
+
+  /** Whether these bytes are certain to be as they are now after a crash. */
+  isDurable(start: number, end: number): boolean {
+    const mayUndo = ({ kind, position, data, durable }: Change): boolean =>
+      !durable && position < end && (kind === 'truncate' || start < position + data.length);
+    return end <= this.#size && !this.#changes.some(mayUndo);
+  }
+
   read(into: Uint8Array, offset: number, length: number, position: number): number {
     const count = Math.max(0, Math.min(length, this.#size - position));
     into.set(this.#bytes.subarray(position, position + count), offset);

@@ -33,6 +33,8 @@ export class NameTree {
   readonly #root: SimFolder = new SimFolder();
   /** In order. A change whose folders are synced stays until earlier ones are. */
   #changes: NameChange[] = [];
+  /** Rises whenever a name changes or becomes durable. */
+  version = 0;
 
   constructor() {
     this.makeFolders(HOME);
@@ -93,11 +95,13 @@ export class NameTree {
   }
 
   change(edits: readonly Edit[]): void {
+    this.version++;
     apply(edits, (folder) => folder.names);
     this.#changes.push({ edits, owed: new Set(edits.map((edit) => edit.folder)) });
   }
 
   sync(folder: SimFolder): void {
+    this.version++;
     for (const change of this.#changes) change.owed.delete(folder);
     let settled = 0;
     for (const change of this.#changes) {
@@ -110,6 +114,7 @@ export class NameTree {
 
   /** Power loss. */
   crash(random: Prng, way?: Way): void {
+    this.version++;
     const fate = drawFates(random, this.#changes.length, way);
     this.#changes.forEach((change, i) => {
       const drawn = fate(i);
@@ -124,6 +129,7 @@ export class NameTree {
 
   /** Makes the current names safe from any crash. */
   settle(): void {
+    this.version++;
     this.#changes = [];
     visit(this.#root, (folder) => {
       folder.durable.clear();
