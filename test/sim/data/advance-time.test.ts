@@ -11,7 +11,7 @@ function client(run, node) {
   const connection = new Connection(run, run.simulation.random, {
     node,
     isStandalone: true,
-    expects: 'all',
+    client: 'operator',
   });
   return async (line: string) => {
     const { value, error } = await connection.call(...line.split(' '));

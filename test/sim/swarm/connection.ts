@@ -5,8 +5,8 @@ import type { SimMachine } from '../machine/sim-machine.ts';
 import { plain } from '../scene.ts';
 import { type Departure, type Outcome, type Place, SimClient } from '../sim-client.ts';
 import { judge, REFUSAL, tally } from './checks/errors.ts';
-import { REPLY_LOST } from './checks/exemptions.ts';
-import type { Expected } from './checks/trial.ts';
+import { REPLY_LOST } from './checks/exemptions/exemption.ts';
+import type { ClientKind } from './checks/trial.ts';
 import type { Node } from './fleet.ts';
 import { pick } from './random.ts';
 import type { Run } from './run.ts';
@@ -51,11 +51,10 @@ export interface ConnectionOptions {
   /** Whether it uses the standalone port, if there is one. Default: mostly, unless it has a `node`. */
   readonly isStandalone?: boolean;
   readonly push?: (message: PushReply) => void;
-  readonly timeout?: number;
   /** Sent on each new connection, after the login. */
   readonly greeting?: () => readonly Words[];
-  /** Errors that belong to its commands. `all`: the caller judges them. */
-  readonly expects?: Expected | 'all';
+  /** Some exemptions are only for one kind of client. */
+  readonly client?: ClientKind;
 }
 
 /** A client that changes its node after a redirect or a failure, and has every error judged. */
@@ -65,6 +64,7 @@ export class Connection {
   readonly #options: ConnectionOptions;
   readonly #machine: SimMachine;
   #client: SimClient | null = null;
+  #halfClosed: SimClient | null = null;
   #node: Node | null = null;
   #redirect: Node | null = null;
   #hasFailed = false;
@@ -115,8 +115,10 @@ export class Connection {
 
   /** After a half-close it still reads replies, and must be closed again. */
   close(how: Departure = 'close'): void {
-    if (how === 'half-close') this.#client?.disconnect(how);
-    else {
+    if (how === 'half-close') {
+      this.#halfClosed = this.#client;
+      this.#client?.disconnect(how);
+    } else {
       this.#client?.close(how);
       this.#client = null;
     }
@@ -129,7 +131,7 @@ export class Connection {
   /** Returns the command of the greeting that has failed. */
   async #open(): Promise<Result | undefined> {
     const node = this.#options.node ?? this.#redirect ?? this.#anyNode();
-    const { timeout = TIMEOUT, greeting, push, isStandalone } = this.#options;
+    const { greeting, push, isStandalone } = this.#options;
     const port = Number(node.settings['raft.standalone-port'] ?? 0);
     this.#isStandalone =
       port > 0 && (isStandalone ?? (this.#options.node === undefined && this.#random.chance(0.8)));
@@ -141,7 +143,7 @@ export class Connection {
     const asTool =
       !this.#isStandalone && port === node.address.port ? [['CLIENT', 'CAPA', 'balsa']] : [];
     const { world } = this.#machine;
-    this.#client = new SimClient({ world, addresses, timeout, followMoved: false, push });
+    this.#client = new SimClient({ world, addresses, timeout: TIMEOUT, followMoved: false, push });
     this.#node = node;
     this.#redirect = null;
     this.#watches = [];
@@ -208,16 +210,15 @@ export class Connection {
     const results = await Promise.all(
       commands.map((words, i) => (gap > 0 && i > 0 ? later(words) : one(words))),
     );
-    const { expects } = this.#options;
     const context = {
       wasMember,
-      expects,
+      client: this.#options.client,
+      isHalfClosed: this.#halfClosed === client,
       wasRedirected: results.some(isMoved),
       usedAt: this.#usedAt,
       isOrphaned: node.machine.lives !== this.#life,
     };
     this.#usedAt = run.now;
-    if (expects === 'all') return results;
     const sent = [...this.#watches];
     for (const result of results) {
       const ofCommand = { ...context, earlier: [...sent] };

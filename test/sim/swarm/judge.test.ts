@@ -117,18 +117,29 @@ t.test('a random command may get only errors about its arguments or values', asy
   t.notOk(isErrorOfCommand('ERR bad reply from leader', [['GET', 'a']], 0));
 });
 
-t.test('a search with many excuses, or with a fault that does little, is too weak', async (t) => {
+t.test('a search with many excuses, or with a step that does little, is too weak', async (t) => {
   const [run, total] = [new Report(), new Report()];
   for (const hasEffect of [true, false, false]) {
     run.command(hasEffect ? 'no majority' : undefined);
     run.step('damage', hasEffect);
+    run.step('move', hasEffect);
     run.step('crash', !hasEffect);
   }
   for (let i = 0; i < 25; i++) total.add(run);
-  t.same(total.weaknesses(['crash', 'damage']), [
+  t.same(total.weaknesses(), [
     'only 25 of 75 steps of damage took effect',
+    'only 25 of 75 steps of move took effect',
     '33.3 % of the commands were excused, and the limit is 25.0 %',
   ]);
+});
+
+t.test('a long search has a lower bound on its excuses', async (t) => {
+  const [run, total] = [new Report(), new Report()];
+  for (let i = 0; i < 5; i++) run.command(i === 0 ? 'no majority' : undefined);
+  for (let i = 0; i < 999; i++) total.add(run);
+  t.same(total.weaknesses(), []);
+  total.add(run);
+  t.same(total.weaknesses(), ['20.0 % of the commands were excused, and the limit is 15.0 %']);
 });
 
 t.test('each bug for PLANTED still fits the source', async (t) => {

@@ -40,6 +40,17 @@ export function drawLimits(random: Prng, clients: readonly string[]): SmallLimit
 
 const { replyBytes } = MemoryGuard.prototype;
 
+/** How many tools need the usual room now. */
+let tools = 0;
+
+/** For `balsa-admin`, which fetches a snapshot in pieces that a real node always has room for. */
+export async function withUsualReplyRoom<T>(task: () => Promise<T>): Promise<T> {
+  tools++;
+  const result = await task();
+  tools--;
+  return result;
+}
+
 /** The last checks read every value, also one that has outgrown the room. */
 export function restoreReplyRoom(): void {
   MemoryGuard.prototype.replyBytes = replyBytes;
@@ -49,7 +60,12 @@ export function restoreReplyRoom(): void {
 export function lowerLimits({ replyRoom, ...limits }: SmallLimits = {}): () => void {
   const before = { ...LIMITS };
   Object.assign(LIMITS, limits);
-  if (replyRoom !== undefined) MemoryGuard.prototype.replyBytes = () => replyRoom;
+  tools = 0;
+  if (replyRoom !== undefined) {
+    MemoryGuard.prototype.replyBytes = function (noEvict) {
+      return tools > 0 ? replyBytes.call(this, noEvict) : replyRoom;
+    };
+  }
   return () => {
     Object.assign(LIMITS, before);
     restoreReplyRoom();

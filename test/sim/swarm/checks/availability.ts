@@ -44,10 +44,14 @@ export class Availability {
   readonly #down: Periods;
   readonly #failovers: Periods;
   readonly #impaired: Node[] = [];
+  /** Those of them that wait only for their disks. */
+  readonly #diskBound: Node[] = [];
   readonly #slow: Node[] = [];
   readonly #distant: Node[] = [];
   /** By {@link pairOf}. */
   readonly #unnoticedBreaks: Set<string> = new Set();
+  /** Each node's proxy connection at the last poll. One can be replaced between two polls. */
+  readonly #links: Map<Node, unknown> = new Map();
   readonly #lives: Map<Node, number> = new Map();
   readonly #terms: Map<Group, number | undefined> = new Map();
   readonly #elections: Map<Group, { readonly among: string; readonly since: number }> = new Map();
@@ -65,6 +69,16 @@ export class Availability {
    */
   impair(nodes: readonly Node[]): () => void {
     return this.#list(nodes, this.#impaired);
+  }
+
+  /** Like {@link impair}, for a node whose syncs take long. As a follower, it can still proxy. */
+  impairDisk(node: Node): () => void {
+    this.#diskBound.push(node);
+    const end = this.impair([node]);
+    return () => {
+      this.#diskBound.splice(this.#diskBound.indexOf(node), 1);
+      end();
+    };
   }
 
   isImpaired(node: Node): boolean {
@@ -103,6 +117,11 @@ export class Availability {
   /** For how many ms of the span its own node got entries as fast as a lowered window lets it. */
   ownThrottledTime({ node, start, end }: Span): number {
     return this.#down.time([`window to ${node.name}`], start, end);
+  }
+
+  /** For how many ms of the span writes were paused for a full copy that a slow node served. */
+  slowCopyTime({ start, end }: Span): number {
+    return this.#down.time(['pause for a slow copy'], start, end);
   }
 
   #list(nodes: readonly Node[], list: Node[]): () => void {
@@ -146,8 +165,25 @@ export class Availability {
     return this.#down.held([node.name], start, end);
   }
 
+  /** Whether its node was a follower with the present slot map, and lacked nothing but a quick disk. */
+  couldProxy({ node, start, end }: Span): boolean {
+    return !this.#down.held([`proxy of ${node.name}`], start, end);
+  }
+
+  /** Unlike {@link wasNodeDown}, this leaves out a node that only lacked its group or its data. */
+  wasProcessDown({ node, start, end }: Span): boolean {
+    return (
+      node.isForeign || node.isRetired || this.#down.held([`process of ${node.name}`], start, end)
+    );
+  }
+
   hadStoppedLog({ node, start, end }: Span): boolean {
     return this.#down.held([`log of ${node.name}`], start, end);
+  }
+
+  /** Whether its node kept entries waiting while it made room in its log. */
+  delayedAppends({ node, start, end }: Span): boolean {
+    return this.#down.held([`appends to ${node.name}`], start, end);
   }
 
   lackedSlotMap({ node, start, end }: Span): boolean {
@@ -177,9 +213,15 @@ export class Availability {
     return this.#failovers.time(paths, start, end);
   }
 
-  /** Unlike {@link failoverTime}, this leaves out a group that was only slow. */
+  /**
+   * For the node's own group. Unlike {@link failoverTime}, this leaves out a group that was only slow, and
+   * the time after the node has found its new leader.
+   */
   lackedLeader(group: Group, { node, start, end }: Span): boolean {
-    return this.#failovers.held([pathOf(node, group)], start, end);
+    return (
+      this.#failovers.held([pathOf(node, group)], start, end) &&
+      this.#down.held([`leader of ${node.name}`], start, end)
+    );
   }
 
   isSlow(group: Group, node: Node): boolean {
@@ -199,16 +241,26 @@ export class Availability {
       const member = server?.node.member;
       const isUp = working.includes(node) && member && isSound(member) && !server.isStopping;
       this.#down.observe(`log of ${name}`, isLeftBehind(node));
+      this.#down.observe(`appends to ${name}`, node.replica?.snapshots.appends.count > 0);
       this.#down.observe(`map of ${name}`, cannotStoreSlotMap(node));
       this.#down.observe(`level of ${name}`, isBelowItsLeader(node));
       const isThrottled = this.#distant.includes(node) && outrunsWindow(node.group?.leader, node);
       this.#down.observe(`window to ${name}`, isThrottled);
-      this.#down.observe(name, !isUp || this.#lives.get(node) !== machine.lives);
+      const isNew = this.#lives.get(node) !== machine.lives;
+      const runs = working.includes(node) && server?.isStopping === false;
+      this.#down.observe(`process of ${name}`, !runs || isNew);
+      this.#down.observe(name, !isUp || isNew);
+      this.#down.observe(`proxy of ${name}`, isNew || !this.#canProxy(node));
       this.#lives.set(node, machine.lives);
     }
     const leaders = groups.flatMap(({ leader }) => leader ?? []);
     const isCutOff = (a: Node): boolean => leaders.some((b) => !this.#areLinked(a, b));
     this.#down.observe('leaders', leaders.some(isCutOff));
+    const isCopySlow = [...this.#impaired, ...this.#slow, ...this.#distant].some(({ server }) =>
+      server?.replication.replicas.list().some(({ state }) => state === 'wait_bgsave'),
+    );
+    const isPaused = isCopySlow && leaders.some(({ server }) => server?.groups.locks.isPaused);
+    this.#down.observe('pause for a slow copy', isPaused);
     for (const group of [...groups, ...missedGroups]) {
       const quorum = this.#quorumOf(group, working);
       this.#observe(group, quorum, nodes);
@@ -217,8 +269,16 @@ export class Availability {
   }
 
   #works(node: Node): boolean {
-    const { running, isPaused, standsStillFor } = node.machine;
-    return running && !isPaused && standsStillFor < HANGS && !this.#impaired.includes(node);
+    return isRunning(node) && !this.#impaired.includes(node);
+  }
+
+  #canProxy(node: Node): boolean {
+    const { replica, server, group } = node;
+    const count = (nodes: readonly Node[]): number => nodes.filter((one) => one === node).length;
+    if (!isRunning(node) || replica === null || count(this.#impaired) > count(this.#diskBound))
+      return false;
+    const hasMap = isDeepStrictEqual(replica.keyspace.slots?.state, group?.slots?.state);
+    return hasMap && isSound(replica) && !server.isStopping && isLinkedToLeader(node);
   }
 
   #areLinked(a: Node, b: Node): boolean {
@@ -282,6 +342,19 @@ export class Availability {
       this.#failovers.observe(path, !isInReach || !isSteady || this.#down.isObserved(node.name));
       this.#failovers.observe(`slow ${path}`, isSlow || this.#slow.includes(node));
       this.#down.observe(`distant ${path}`, isDistant || this.#distant.includes(node));
+      if (node.group === group) {
+        const link = node.server?.proxy.member.connections.current;
+        const isSettled =
+          isInReach &&
+          isSteady &&
+          link === this.#links.get(node) &&
+          !this.#down.isObserved(node.name);
+        this.#down.observe(
+          `leader of ${node.name}`,
+          !isSettled || (node !== leader && !isLinkedToLeader(node)),
+        );
+        this.#links.set(node, link);
+      }
       if (!isInReach || isSteady) this.#down.observe(path, !isInReach);
       // The node opens its proxy link only after the new leader's own link has told it who leads.
       if (isSteady && this.#unnoticedBreaks.delete(pairOf(node, leader)))
@@ -305,6 +378,20 @@ export class Availability {
         `a majority elects no leader, for group ${group.name} on ${among}`,
       );
   }
+}
+
+function isRunning({ machine: { running, isPaused, standsStillFor } }: Node): boolean {
+  return running && !isPaused && standsStillFor < HANGS;
+}
+
+/** It has applied an entry of its group's present leader, and is connected to it if it proxies. */
+function isLinkedToLeader({ replica, server, group }: Node): boolean {
+  const leader = group?.leader?.replica;
+  if (leader === undefined || leader === replica || !replica?.raft.trustsLeader) return false;
+  const { current, isOpen, term } = server.proxy.member.connections;
+  const isConnected =
+    current === null ? !server.settings.raftFollowerProxy : isOpen && term === leader.raft.term;
+  return isConnected && replica.raft.termAt(replica.applied) === leader.raft.term;
 }
 
 /** Its leader goes on without it, because it has no room for entries. */

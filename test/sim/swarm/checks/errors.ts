@@ -2,7 +2,7 @@ import { isError, type Reply } from '../../../../src/resp/reply.ts';
 import { blockingTime } from '../clients/commands.ts';
 import type { Result, Words } from '../connection.ts';
 import type { Run } from '../run.ts';
-import { EXEMPTIONS } from './exemptions.ts';
+import { EXEMPTIONS } from './exemptions/list.ts';
 import { type Context, LATE, Trial } from './trial.ts';
 
 /** In ms. */
@@ -24,9 +24,10 @@ export const REFUSAL: RegExp =
   /^(MOVED|CLUSTERDOWN|NOTLEADER|LOADING|NOCLUSTER|READONLY|OOM|NOREPLICAS|MISCONF|TRYAGAIN|EXECABORT|CROSSSLOT (Keys|commands)|ERR leader transfer|ERR the (reply would need|command (would copy|has not run)|script has used undeclared))/;
 
 /** The exemptions under which a command may be left without an outcome. */
-const BLANKET = EXEMPTIONS.filter(({ errors }) =>
-  ['TIMEOUT ', 'TRYAGAIN ', 'NO-REPLY timeout'].some((text) => errors.test(text)),
-);
+const BLANKET = EXEMPTIONS.flatMap(({ name, errors, applies }) => {
+  const error = ['TIMEOUT ', 'TRYAGAIN ', 'NO-REPLY timeout'].find((text) => errors.test(text));
+  return error === undefined ? [] : [{ name, applies: (trial: Trial) => applies(trial, error) }];
+});
 
 /** Reports an error, or a missing or late reply, that no exemption covers. */
 export function judge(run: Run, result: Result, context: Context): void {
@@ -88,9 +89,11 @@ function endsWithOverduePop(result: Result, { earlier = [] }: Context): boolean 
 }
 
 function isExcused(trial: Trial, text: string): boolean {
-  const { run, isStandalone, context } = trial;
+  const { run, isStandalone } = trial;
   if (isStandalone && OF_OLD_LEVELS.test(text) && !trial.held('old-level')) return false;
-  const exemption = EXEMPTIONS.find(({ errors, applies }) => errors.test(text) && applies(trial));
+  const exemption = EXEMPTIONS.find(
+    ({ errors, applies }) => errors.test(text) && applies(trial, text),
+  );
   if (exemption !== undefined) run.report.failure(exemption.name);
-  return exemption !== undefined || context.expects?.test(text, trial) === true;
+  return exemption !== undefined;
 }

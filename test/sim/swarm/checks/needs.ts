@@ -22,6 +22,7 @@ const OF_NODE =
 /** Except for these: they need keys, or the feature level, which a restarted node learns from its log. */
 const OF_GROUP = /^(CLUSTER (\w+KEYSINSLOT|GETSLOTMIGRATIONS|MYSHARDID)|COMMANDLOG)/;
 const NOTHING: Needed = {
+  isOfNode: true,
   groups: [],
   deciders: [],
   slots: [],
@@ -38,6 +39,8 @@ const NEARLY_FULL = 0.7;
 
 /** What some commands cannot be answered without. */
 export interface Needed {
+  /** Their node answers them by itself. */
+  readonly isOfNode: boolean;
   readonly groups: readonly Group[];
   /** The groups that had to decide a transaction which had locked one of their slots. */
   readonly deciders: readonly Group[];
@@ -178,6 +181,7 @@ export class Needs {
       ofSlots(`decided by ${clusterId}`),
     );
     return {
+      isOfNode: false,
       groups,
       deciders,
       slots: used,

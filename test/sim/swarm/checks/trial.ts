@@ -2,7 +2,6 @@ import { blockingTime } from '../clients/commands.ts';
 import type { Condition } from '../conditions.ts';
 import type { Result, Words } from '../connection.ts';
 import type { Node } from '../fleet.ts';
-import type { SmallLimits } from '../limits.ts';
 import { POLL } from '../periods.ts';
 import type { Run } from '../run.ts';
 import type { Needed } from './needs.ts';
@@ -10,10 +9,24 @@ import type { Needed } from './needs.ts';
 /** Milliseconds that a reply may take, besides failovers and the time that it was asked to block. */
 export const LATE = 4000;
 
-/** Recognizes the errors that belong to a client's commands. A regular expression will do. */
-export interface Expected {
-  test(error: string, trial: Trial): boolean;
-}
+/** The kinds of client that some exemption is for. */
+export type ClientKind =
+  | 'operator'
+  | 'cache'
+  | 'configuration'
+  | 'flood'
+  | 'local'
+  | 'migrating slot'
+  | 'modelled'
+  | 'producer'
+  | 'random'
+  | 'readonly'
+  | 'renaming'
+  | 'restricted user'
+  | 'scripts'
+  | 'search'
+  | 'subscriber'
+  | 'worker';
 
 /** What a connection knows about one of its commands. */
 export interface Context {
@@ -25,7 +38,9 @@ export interface Context {
   readonly usedAt: number;
   /** Its node has restarted since its connection was opened. */
   readonly isOrphaned?: boolean;
-  readonly expects: Expected | undefined;
+  /** Its client has closed the sending half of its connection. */
+  readonly isHalfClosed?: boolean;
+  readonly client?: ClientKind;
   /** The commands that it depends on: those before it in its pipeline, and an earlier WATCH. */
   readonly earlier?: readonly Words[];
 }
@@ -63,10 +78,6 @@ export class Trial {
     const { groups } = this.run.fleet;
     const isSharded = groups.length > 1 || groups.some(({ slots }) => slots !== null);
     return isSharded || !this.commands.every(isRead);
-  }
-
-  get limits(): SmallLimits {
-    return this.run.scenario.limits ?? {};
   }
 
   get isMember(): boolean {
@@ -112,6 +123,15 @@ export class Trial {
   isExplainedBy(wait: number): boolean {
     const excess = this.end - this.start - this.allowedTime;
     return excess > 0 && excess <= wait;
+  }
+
+  is(kind: ClientKind): boolean {
+    return this.context.client === kind;
+  }
+
+  /** Whether it, or a command that it depends on, has such a name. */
+  sends(names: RegExp): boolean {
+    return this.commands.some(([name]) => names.test(name));
   }
 
   held(...conditions: Condition[]): boolean {

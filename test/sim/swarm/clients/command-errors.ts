@@ -1,8 +1,8 @@
 /** Tells the errors that belong to a random command from those of the cluster. */
 import { DATA_OVERRIDES } from '../../../../src/commands/level-1/data.ts';
 import { Args } from '../../../../src/resp/args.ts';
+import { isError } from '../../../../src/resp/reply.ts';
 import { BalsaSide } from '../../../conformance/balsa-side.ts';
-import { errorsIn } from '../checks/errors.ts';
 import type { Words } from '../connection.ts';
 
 /**
@@ -38,7 +38,9 @@ const TOO_NEW = /^ERR .*(needs feature level|Unknown Redis command called from s
 export function isErrorOfCommand(error: string, commands: readonly Words[], now: number): boolean {
   if (ABOUT_VALUES.test(error) || TOO_NEW.test(error)) return true;
   const isWrong = (words: Words): boolean =>
-    errorsIn(new BalsaSide(2, now).call(words)).includes(error);
+    [new BalsaSide(2, now).call(words)]
+      .flat(Number.POSITIVE_INFINITY)
+      .some((reply) => isError(reply) && reply.text === error);
   return commands.toReversed().some(isWrong);
 }
 

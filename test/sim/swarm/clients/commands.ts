@@ -14,9 +14,7 @@ const table = wholeTable(sharedScripts);
 const SCRIPT = 'return redis.pcall(unpack(ARGV))';
 const NOT_IN_SCRIPTS = /^(select|[hsz]?scan|randomkey|object|xinfo|geo\w+|b[lrz]\w+|x\w+)$/i;
 
-/** Errors of commands that are invalid on purpose, or meet a value of another type. */
-export const OF_INVALID_COMMANDS: RegExp =
-  /^(?!ERR (internal|the command would))(ERR|WRONGTYPE|NOGROUP|BUSYGROUP|BUSYKEY|INVALIDOBJ|NONEXISTENT|SYNTAXERR|OUTOFBOUNDARIES|OVERFLOW) /;
+export const DENIED: RegExp = /^(NOPERM|WRONGPASS|ERR ACL failure|ERR The user executing)/;
 
 /** The generators draw these one by one; here {@link inTransaction} does. */
 export function isPlainCommand(name: string): boolean {

@@ -36,11 +36,7 @@ async function post(run: Run, node: Node, route: string, parameters: object) {
   const sent = { words: [route, body], node, start, end: run.now, isStandalone: true };
   const isAnswered = response !== null && !NO_ANSWER.test(error);
   const outcome = { error, reply: new ErrorReply(error), isAnswered };
-  judge(
-    run,
-    { ...sent, ...outcome },
-    { wasMember, expects: undefined, wasRedirected: false, usedAt: start },
-  );
+  judge(run, { ...sent, ...outcome }, { wasMember, wasRedirected: false, usedAt: start });
   return null;
 }
 

@@ -8,12 +8,10 @@ import { TAGS } from '../keys.ts';
 import { between, pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { keepsLastingKeys } from '../settings.ts';
+import { INCREMENT_UNDECLARED } from './family-scripts.ts';
 import { finalRead, repeat, someTags } from './pace.ts';
 
 const INCREMENT = "return redis.call('INCR', KEYS[1])";
-/** Only the script's own check keeps it out of a slot that its group does not serve. */
-const UNDECLARED = "return redis.call('INCR', ARGV[1])";
-const ELSEWHERE = /Script attempted to access (a non local key|keys that do not hash)/;
 
 type Intent = Pick<Operation, 'kind' | 'key'> & Partial<Operation>;
 
@@ -66,7 +64,7 @@ function anyCommand(run: Run, random: Prng, tag: string): [Words, Intent] {
     ['INCR', counter],
     ['INCR', counter],
     ['EVAL', INCREMENT, '1', counter],
-    ['EVAL', UNDECLARED, '0', counter],
+    ['EVAL', INCREMENT_UNDECLARED, '0', counter],
   ]);
   return pick<[Words, Intent]>(random, [
     [increment, { kind: 'incr', key: counter }],
@@ -88,11 +86,9 @@ export const pipelines: Feature = {
     const id = ++history.clients;
     const readsOld = random.chance(0.15);
     const greeting = (): Words[] => (readsOld ? [['READONLY']] : []);
-    // READONLY marks a cluster client, which is redirected rather than proxied.
-    const expects = readsOld ? new RegExp(`^MOVED |${ELSEWHERE.source}`) : ELSEWHERE;
     const connection = new Connection(run, random, {
       greeting,
-      expects,
+      client: readsOld ? 'readonly' : undefined,
       isStandalone: readsOld ? false : undefined,
     });
     const tags = someTags(random);

@@ -4,13 +4,11 @@
  */
 import type { Prng } from '../../../../src/base/prng.ts';
 import { randomSequence } from '../../../conformance/sequence.ts';
-import type { Expected } from '../checks/trial.ts';
 import { Connection, type Words } from '../connection.ts';
 import type { Feature } from '../feature.ts';
 import { spreadPrefix } from '../keys.ts';
 import { between, pick } from '../random.ts';
-import { hasStandalonePort, isAboveFirstLevel } from '../settings.ts';
-import { isErrorOfCommand, isErrorOfFirstLevel } from './command-errors.ts';
+import { hasStandalonePort } from '../settings.ts';
 import {
   ANY_TAG,
   inTransaction,
@@ -25,18 +23,8 @@ import { repeat, someTags } from './pace.ts';
 
 /** These clients flush databases, so they have their own, from this one on. */
 const FIRST_DATABASE = 3;
-const OF_OTHER_SLOTS = /^ERR Script attempted to access (a non local key|keys that do not hash)/;
 const STEPS = 200;
 const greeting = (): Words[] => [['SELECT', String(FIRST_DATABASE)]];
-const expects: Expected = {
-  test(error, { commands, words, run, isStandalone }) {
-    // These scripts use keys of any slot, which only the standalone port can fetch.
-    if (!isStandalone && SCRIPTS.includes(words[1]) && OF_OTHER_SLOTS.test(error)) return true;
-    const isOfRelease = (one: Words): boolean => isErrorOfFirstLevel(error, one);
-    if (!isAboveFirstLevel(run.scenario) && commands.some(isOfRelease)) return true;
-    return isErrorOfCommand(error, commands, run.clientMachine.world.clock.wall());
-  },
-};
 
 function inOwnDatabases(words: Words): Words {
   const [name] = words;
@@ -66,7 +54,7 @@ export const families: Feature = {
   chance: 0.5,
   weight: 2,
   run(run, random) {
-    const connection = new Connection(run, random, { greeting, expects });
+    const connection = new Connection(run, random, { greeting, client: 'random' });
     const [tag] = someTags(random);
     const draw = commandSource(random);
     return repeat(run, random, 80, async () => {
@@ -84,7 +72,7 @@ export const crossFamilies: Feature = {
   weight: 2,
   fits: hasStandalonePort,
   run(run, random) {
-    const options = { greeting, expects, isStandalone: true };
+    const options = { greeting, client: 'random', isStandalone: true } as const;
     const connection = new Connection(run, random, options);
     const draw = commandSource(random);
     return repeat(run, random, 120, () => connection.send(draw(spreadPrefix(ANY_TAG))));

@@ -56,3 +56,5 @@ export const SCRIPTS: readonly string[] = [
 
 /** Writes a key that it has not declared. */
 export const WRITE_SECOND = "return redis.call('SET', ARGV[1], 'x')";
+/** Only the script's own check keeps it out of a slot that its group does not serve. */
+export const INCREMENT_UNDECLARED = "return redis.call('INCR', ARGV[1])";

@@ -17,7 +17,7 @@ export const flood: Feature = {
   name: 'flood',
   chance: 0.15,
   async run(run, random) {
-    const connection = new Connection(run, random, { expects: /.OOM / });
+    const connection = new Connection(run, random, { client: 'flood' });
     const tags = someTags(random);
     while (!run.isCalming) {
       const prefix = run.keys.prefix(pick(random, tags));

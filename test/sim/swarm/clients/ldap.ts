@@ -1,6 +1,5 @@
 /** An LDAP account changes its group and logs in at any node. The directory is a model, behind `World`. */
 import type { Prng } from '../../../../src/base/prng.ts';
-import type { DirectoryAnswer, DirectoryQuestion } from '../../../../src/world/directory.ts';
 import { isUndisturbed } from '../actions/restarts.ts';
 import { Connection } from '../connection.ts';
 import type { Feature, Setting } from '../feature.ts';
@@ -9,12 +8,13 @@ import { DIRECTORY_USER, TAGS } from '../keys.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { isAboveFirstLevel } from '../settings.ts';
+import { DENIED } from './commands.ts';
+import { newDirectory, PASSWORD } from './directory.ts';
 import { repeat } from './pace.ts';
-import { DENIED, defineUser } from './users.ts';
+import { defineUser } from './users.ts';
 
 /** Each is a group of the directory, and a role that may write the keys that end in its name. */
 const ROLES: readonly string[] = ['sales', 'support'];
-const PASSWORD = 'of-lee';
 /** Milliseconds in which a change that nobody waits for reaches all nodes of a healthy cluster. */
 const SPREAD = 300;
 
@@ -27,28 +27,12 @@ export const LDAP_SETTING: Setting = {
   }),
 };
 
-class Directory {
-  /** One of the roles; `gone`: the account is deleted; `down`: the directory does not answer. */
-  state = 'gone';
-
-  answer({ name, password, groups }: DirectoryQuestion): DirectoryAnswer {
-    if (name !== DIRECTORY_USER || this.state === 'gone')
-      return { kind: 'stranger', reason: 'no such entry' };
-    if (this.state === 'down') return { kind: 'failed', reason: 'connection refused' };
-    if (password !== PASSWORD) return { kind: 'refused', reason: 'invalid credentials' };
-    return { kind: 'member', groups: groups.filter((group) => group === `cn=${this.state}`) };
-  }
-}
-
-const newDirectory = (): Directory => new Directory();
-
 async function logIn(run: Run, random: Prng, knowsRoles: (node: Node) => boolean): Promise<void> {
   const state = pick(random, [...ROLES, ...ROLES, ...ROLES, 'gone', 'down']);
   run.state(newDirectory).state = state;
   const password = random.chance(0.85) ? PASSWORD : 'wrong';
   const isValid = ROLES.includes(state) && password === PASSWORD;
-  const expects = new RegExp(DENIED.source + (state === 'down' ? '|^ERR LDAP lookup failed' : ''));
-  const connection = new Connection(run, random, { expects });
+  const connection = new Connection(run, random, { client: 'restricted user' });
   const { error, node, start } = await connection.call('AUTH', DIRECTORY_USER, password);
   const isCertain = (): boolean => knowsRoles(node) && isUndisturbed(run, start - SPREAD);
   if (isValid ? DENIED.test(error) && isCertain() : error === '')

@@ -1,6 +1,5 @@
 /** Commands that a node answers itself, sent to nodes whose state has just changed. */
 
-import type { Expected } from '../checks/trial.ts';
 import { Connection, type Words } from '../connection.ts';
 import type { Feature } from '../feature.ts';
 import type { Node } from '../fleet.ts';
@@ -46,20 +45,6 @@ const COMMANDS: readonly Words[] = [
   'WAITAOF 0 0 1',
 ].map((line) => line.split(' '));
 
-/** Errors that are the right answer to a command, in any state of the cluster. */
-const ANSWERS: Readonly<Record<string, RegExp>> = {
-  CLUSTER: /^ERR (Unknown node 0{40}|.*needs feature level 2, and the cluster is at level 1)/,
-  'RAFT.SHARDGROUP': /^ERR RedisRaft sharding not enabled/,
-  'RAFT.LOAD': /^(MOVED |ERR an import needs feature level 2)/,
-  COMMANDLOG: /^ERR 'commandlog' needs feature level 3/,
-  SPUBLISH: /^MOVED /,
-};
-
-const expects: Expected = {
-  test: (error, { words: [name], node }) =>
-    ANSWERS[name]?.test(error) === true || (node.isWitness && /^MOVED |witness/.test(error)),
-};
-
 /** Milliseconds between looks, and after a change in which a node is asked again and again. */
 const LOOK = 3;
 const ATTENTION = 10;
@@ -77,7 +62,7 @@ export const local: Feature = {
     const busy = new Set<Node>();
     const visit = async (node: Node): Promise<void> => {
       busy.add(node);
-      const connection = new Connection(run, random, { node, expects });
+      const connection = new Connection(run, random, { node, client: 'local' });
       for (const end = run.now + ATTENTION; run.now < end; ) {
         const commands = Array.from({ length: 4 }, () => pick(random, COMMANDS));
         await connection.send(commands);

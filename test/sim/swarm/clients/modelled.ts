@@ -27,7 +27,6 @@ import {
   existsAt,
   inTransaction,
   isPlainCommand,
-  OF_INVALID_COMMANDS,
   perhapsInScript,
   shortLife,
   timeoutAt,
@@ -120,7 +119,7 @@ class Owner {
     const greeting = (): Words[] => [['SELECT', String(this.#owned.model.db)]];
     this.#connection = new Connection(run, random, {
       greeting,
-      expects: OF_INVALID_COMMANDS,
+      client: 'modelled',
       ...(tag === ANY_TAG && { isStandalone: true }),
     });
   }
@@ -224,7 +223,7 @@ async function difference(run: Run, model: BalsaSide): Promise<string | null> {
     if (words[0] === 'SELECT') db = words[1];
     if (!words.some((word) => word.startsWith('{')) || NOT_MODELLED.test(words[0])) continue;
     const greeting = (): Words[] => [['SELECT', db]];
-    const got = decoded(await finalRead(run, words, { greeting, expects: OF_INVALID_COMMANDS }));
+    const got = decoded(await finalRead(run, words, { greeting, client: 'modelled' }));
     if (!agrees(run, [words], got, expected))
       return `${shown(words)}: ${replyText(got)} instead of ${replyText(expected)}`.slice(0, 800);
   }

@@ -165,10 +165,7 @@ async function useCounter(run: Run, random: Prng): Promise<void> {
     pick(random, KEYS),
     pick(random, ['INCR', 'GET']),
   ];
-  const connection = new Connection(run, random, {
-    node,
-    expects: /^ASK |^TRYAGAIN($| slots began to move)/,
-  });
+  const connection = new Connection(run, random, { node, client: 'migrating slot' });
   const isAsking = random.chance(0.7) && (name === 'GET' || (await mayWriteAtTarget(run, key)));
   const results = await connection.send([...(isAsking ? [['ASKING']] : []), [name, key]]);
   connection.close();

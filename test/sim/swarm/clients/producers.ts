@@ -70,7 +70,7 @@ export const producers: Feature = {
   run(run, random) {
     const streams = run.state(newStreams);
     const producer = `p${++streams.producers}`;
-    const connection = new Connection(run, random, { expects: /^(BUSYGROUP|ERR no such key)/ });
+    const connection = new Connection(run, random, { client: 'producer' });
     const [tag] = someTags(random);
     let configured = '';
     let own: Message[] = [];

@@ -24,7 +24,6 @@ class Worker {
   readonly #kind: QueueKind;
   readonly #connection: Connection;
   readonly #chanceToLeave: number;
-  #key = '';
   /** How and when it has left its present pop. */
   #left: { readonly how: Departure; readonly at: number } | null = null;
 
@@ -33,19 +32,11 @@ class Worker {
     this.#random = random;
     this.#kind = kind;
     this.#chanceToLeave = pick(random, [0.05, 0.4, 0.7]);
-    this.#connection = new Connection(run, random, {
-      expects: { test: (error) => this.#expects(error) },
-    });
-  }
-
-  #expects(error: string): boolean {
-    if (/^(NOGROUP|UNBLOCKED the stream)/.test(error)) return !this.#run.keys.isCurrent(this.#key);
-    return this.#left?.how === 'half-close' && error === 'NO-REPLY connection closed';
+    this.#connection = new Connection(run, random, { client: 'worker' });
   }
 
   async pop(key: string, queue: SingleQueue): Promise<void> {
     const [random, connection] = [this.#random, this.#connection];
-    this.#key = key;
     this.#left = null;
     // It connects first, so that it leaves its pop and not its login.
     if (!connection.isOpen) await connection.send([]);
@@ -105,7 +96,7 @@ function queueFeature(name: string, chance: number, kind: QueueKind): Feature {
       const queues = run.state(newQueues);
       const [tag] = someTags(random);
       const currentKey = (): string => `${run.keys.prefix(tag)}${name}`;
-      const producer = new Connection(run, random, { expects: /^BUSYGROUP/ });
+      const producer = new Connection(run, random, { client: 'producer' });
       let jobs = 0;
       const produce = async (): Promise<void> => {
         const [key, job] = [currentKey(), `${run.now.toFixed(0)}-${++jobs}`];

@@ -5,13 +5,11 @@ import { SimClient } from '../../sim-client.ts';
 import { Connection } from '../connection.ts';
 import type { Feature } from '../feature.ts';
 import { isAboveFirstLevel, keepsAllKeys } from '../settings.ts';
-import { isIntendedFailure, SCRIPTS } from './family-scripts.ts';
+import { SCRIPTS } from './family-scripts.ts';
 import { repeat } from './pace.ts';
 
 /** Its scripts scan and change all keys of their database. */
 const DATABASE = '6';
-/** They declare no keys, which a sharded cluster refuses. An import deletes the library. */
-const EXPECTED = /^NOSCRIPT |Function not found|non local key|do not hash/;
 
 /** More than the script cache holds. */
 const DISTINCT_SCRIPTS = 2000;
@@ -114,9 +112,8 @@ export const scripts: Feature = {
   fits: (draft) =>
     draft.shape.groups.length === 1 && isAboveFirstLevel(draft) && keepsAllKeys(draft),
   async run(run, random) {
-    const expects = { test: (error: string) => EXPECTED.test(error) || isIntendedFailure(error) };
     const greeting = (): string[][] => [['SELECT', DATABASE]];
-    const connection = new Connection(run, random, { greeting, expects });
+    const connection = new Connection(run, random, { greeting, client: 'scripts' });
     await connection.call('FUNCTION', 'LOAD', 'REPLACE', LIBRARY);
     // Each node has another number of subscribers.
     for (const node of run.fleet.nodes.slice(1, 3)) {

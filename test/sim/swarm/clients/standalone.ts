@@ -109,10 +109,10 @@ export const standaloneCache: Feature = {
     const push = ({ items: [, keys] }) => {
       for (const key of Array.isArray(keys) ? keys : [...cached]) cached.delete(key);
     };
-    const expects = /^ERR The client ID you want/;
     const hello = () => [['HELLO', '3']];
     const [reader, listener, writer] = [0, 1, 2].map(
-      () => new Connection(run, random, { isStandalone: true, greeting: hello, push, expects }),
+      () =>
+        new Connection(run, random, { isStandalone: true, greeting: hello, push, client: 'cache' }),
     );
     await repeat(run, random, 100, async () => {
       const { value: id, node } = await listener.call('CLIENT', 'ID');
@@ -155,8 +155,7 @@ export const standaloneSettings: Feature = {
   chance: 0.25,
   fits: (draft) => hasStandalonePort(draft) && levelOf(draft) > 2,
   async run(run, random) {
-    const expects = /^ERR (the command has not reached|CONFIG SET for all nodes needs)/;
-    const connection = new Connection(run, random, { isStandalone: true, expects });
+    const connection = new Connection(run, random, { isStandalone: true, client: 'configuration' });
     await repeat(run, random, 500, async () => {
       const value = `${1000 + random.below(1000)}`;
       const words = pick(random, [

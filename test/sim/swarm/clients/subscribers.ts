@@ -48,7 +48,7 @@ class Subscriber {
       isStandalone: random.chance(0.6),
       push,
       greeting,
-      expects: 'all',
+      client: 'subscriber',
     });
   }
 

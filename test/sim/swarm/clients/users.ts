@@ -9,13 +9,12 @@ import { TAGS } from '../keys.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { isAboveFirstLevel } from '../settings.ts';
-import { inTransaction } from './commands.ts';
+import { DENIED, inTransaction } from './commands.ts';
 import { hasSucceeded } from './cross-group/spread.ts';
 import { sendTo } from './direct.ts';
 import { WRITE_SECOND } from './family-scripts.ts';
 import { finalRead, repeat } from './pace.ts';
 
-export const DENIED: RegExp = /^(NOPERM|WRONGPASS|ERR ACL failure|ERR The user executing)/;
 /** Milliseconds in which all nodes of a healthy cluster must have the same users. */
 const SPREAD = 20_000;
 
@@ -127,10 +126,9 @@ export const users: Feature = {
   fits: isAboveFirstLevel,
   run(run, random) {
     const admin = new Connection(run, random);
-    const expects = new RegExp(`${DENIED.source}|^ERR Script attempted to access`);
     const ann = new Connection(run, random, {
       greeting: () => [['AUTH', 'ann', 'lasting']],
-      expects,
+      client: 'restricted user',
     });
     return repeat(run, random, 250, () => changeAndTry(run, random, admin, ann));
   },

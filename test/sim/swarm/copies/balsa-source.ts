@@ -17,11 +17,9 @@ import { Workload } from './workload.ts';
 
 /** Milliseconds between a writer's transactions. */
 const PAUSE = 60;
-/** Milliseconds after which the writer with local transactions gives up. */
+/** Milliseconds after which the writer with local transactions goes on without its reply. */
 const IMPATIENT = 500;
-const OPTIONS = { expects: 'all', greeting: () => [['SELECT', `${DATABASE}`]] } as const;
-/** Errors that would mean that the workload does not do what it is meant to. */
-const MISTAKES = /^(WRONGTYPE|ERR (unknown|syntax|wrong number))/;
+const OPTIONS = { greeting: () => [['SELECT', `${DATABASE}`]] } as const;
 
 /** The cluster under test, or a site that exists only to be copied. */
 export class BalsaSource extends Source {
@@ -133,9 +131,11 @@ export class BalsaSource extends Source {
       const write = this.begin(workload, true);
       const node = site.fleet.holder(slotOf(write.tags[0]))?.leader;
       if (node === undefined) return;
-      const connection = new Connection(site, random, { ...OPTIONS, node, timeout: IMPATIENT });
-      await this.#send(connection, write);
-      connection.close();
+      const connection = new Connection(site, random, { ...OPTIONS, node });
+      const sent = site.tasks.spawn(() =>
+        this.#send(connection, write).then(() => connection.close()),
+      );
+      await Promise.race([sent, site.sleep(IMPATIENT)]);
     });
   }
 
@@ -144,8 +144,6 @@ export class BalsaSource extends Source {
     const { run } = this;
     this.update();
     const { reply, kind } = (await connection.send(inTransaction(write.commands))).at(-1);
-    const mistake = errorsIn(reply).find((text) => MISTAKES.test(text));
-    if (mistake !== undefined) run.fail('error', `${mistake}, for ${write.commands.join('; ')}`);
     if (kind !== 'done' || !Array.isArray(reply) || errorsIn(reply.at(-1)).length > 0) return false;
     write.acknowledgedAt = run.now;
     run.count('writes for copies');

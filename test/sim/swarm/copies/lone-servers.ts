@@ -44,9 +44,9 @@ export class Lone {
   }
 
   /** Over a new connection, in the database of the workload. */
-  async send(random: Prng, commands: readonly Words[]): Promise<Result[]> {
+  async send(random: Prng, commands: readonly Words[], client?: 'operator'): Promise<Result[]> {
     const greeting = () => [['SELECT', `${DATABASE}`]];
-    const options = { node: this.node, expects: 'all', greeting } as const;
+    const options = { node: this.node, client, greeting };
     const connection = new Connection(this.site.run, random, options);
     const results = await connection.send(commands);
     connection.close();
@@ -56,9 +56,10 @@ export class Lone {
   /** Sends what a Sentinel does to demote or repoint it, or with null to promote it. True: it has obeyed. */
   async order(random: Prng, primary: Lone | null): Promise<boolean> {
     // A server knows its Sentinels by this subscription.
-    const hellos = new Connection(this.site.run, random, { node: this.node, expects: 'all' });
+    const hellos = new Connection(this.site.run, random, { node: this.node });
     await hellos.call('SUBSCRIBE', '__sentinel__:hello');
-    const results = await this.send(random, sentinelTransaction(primary?.node.address ?? null));
+    const commands = sentinelTransaction(primary?.node.address ?? null);
+    const results = await this.send(random, commands, 'operator');
     hellos.close();
     const said = results.find(({ error }) => error !== '')?.error ?? results.at(-1).value[0];
     this.site.run.say(`a Sentinel points ${this.node.name} at ${primary?.node.name}: ${said}`);

@@ -122,7 +122,7 @@ class Sentinels {
 async function demoteCluster(run: Run, random: Prng, { node: target }: Lone): Promise<void> {
   const node = anyGroup(run, random)?.leader;
   if (!(node?.replica?.raft.configuration.members.length > 2)) return;
-  const connection = new Connection(run, random, { node, expects: 'all' });
+  const connection = new Connection(run, random, { node, client: 'operator' });
   const results = await connection.send(sentinelTransaction(target.address));
   connection.close();
   if (results.at(-1).value?.[0] === 'OK')

@@ -74,7 +74,7 @@ export class Site {
 
   /** An operator's command. */
   async ask(random: Prng, node: Node, isStandalone: boolean, words: string[]): Promise<Result> {
-    const connection = new Connection(this.run, random, { node, isStandalone, expects: 'all' });
+    const connection = new Connection(this.run, random, { node, isStandalone, client: 'operator' });
     const result = await connection.call(...words);
     connection.close();
     const port = isStandalone ? ' (standalone)' : '';

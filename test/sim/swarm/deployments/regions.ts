@@ -66,7 +66,7 @@ async function readWithin(run: Run, random: Prng, node: Node, tag: string, bound
     node,
     isStandalone: random.chance(0.5),
     greeting: () => [['READONLY']],
-    expects: 'all',
+    client: 'readonly',
   });
   const write = async () => {
     const key = currentKey();

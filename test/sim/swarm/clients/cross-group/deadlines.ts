@@ -80,6 +80,6 @@ class Deadlines extends Spread {
 export const crossDeadlines = spreadFeature('cross-deadlines', Deadlines, {
   clients: 2,
   pause: 80,
-  expects: /^ERR no such key/,
+  client: 'renaming',
   fits: keepsAllKeys,
 });

@@ -95,6 +95,5 @@ export const crossText = spreadFeature('cross-text', FullText, {
   clients: 3,
   pause: 120,
   fits: (draft) => keepsLastingKeys(draft) && levelOf(draft) >= 4,
-  expects:
-    /no such index$|^No such index|^Unknown index name|^Index already exists|^Duplicate field|^TRYAGAIN the index has been/,
+  client: 'search',
 });

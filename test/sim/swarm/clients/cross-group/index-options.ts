@@ -79,5 +79,5 @@ export const crossIndexOptions = spreadFeature('cross-index-options', Chosen, {
   clients: 1,
   pause: 120,
   fits: (draft) => keepsLastingKeys(draft) && levelOf(draft) >= 5,
-  expects: /no such index$|^Index already exists|^TRYAGAIN the index has been/,
+  client: 'search',
 });

@@ -1,5 +1,5 @@
 import type { Prng } from '../../../../../src/base/prng.ts';
-import { REPLY_LOST } from '../../checks/exemptions.ts';
+import { REPLY_LOST } from '../../checks/exemptions/exemption.ts';
 import type { Connection, Result, Words } from '../../connection.ts';
 import { between, pick, shuffled } from '../../random.ts';
 import { inTransaction } from '../commands.ts';

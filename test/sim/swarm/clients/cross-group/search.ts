@@ -100,5 +100,5 @@ export const crossSearch = spreadFeature('cross-search', Searched, {
   clients: 3,
   pause: 120,
   fits: (draft) => keepsLastingKeys(draft) && levelOf(draft) >= 3,
-  expects: /no such index$|^Unknown index name|^Index already exists|^TRYAGAIN the index has been/,
+  client: 'search',
 });

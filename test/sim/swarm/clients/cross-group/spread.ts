@@ -1,6 +1,7 @@
 /** What the clients share whose commands have keys of several groups. */
 import type { Prng } from '../../../../../src/base/prng.ts';
 import { errorsIn } from '../../checks/errors.ts';
+import type { ClientKind } from '../../checks/trial.ts';
 import {
   Connection,
   type ConnectionOptions,
@@ -87,22 +88,22 @@ export function described({ words, node, start }: Result): string {
   return `${shown(words)}, sent to ${node.name} at ${start.toFixed(0)} ms,`;
 }
 
-export function optionsFor({ db }: Spread, expects?: RegExp): ConnectionOptions {
-  return { isStandalone: true, greeting: () => [['SELECT', `${db}`]], expects };
+export function optionsFor({ db }: Spread, client?: ClientKind): ConnectionOptions {
+  return { isStandalone: true, greeting: () => [['SELECT', `${db}`]], client };
 }
 
 interface Workload {
   readonly clients: number;
   /** Milliseconds between a client's rounds. */
   readonly pause: number;
-  readonly expects?: RegExp;
+  readonly client?: ClientKind;
   readonly fits?: Feature['fits'];
 }
 
 export function spreadFeature(
   name: string,
   Kind: new (run: Run, random: Prng) => Spread,
-  { clients, pause, expects, fits = keepsLastingKeys }: Workload,
+  { clients, pause, client: kind, fits = keepsLastingKeys }: Workload,
 ): Feature {
   return {
     name,
@@ -111,7 +112,7 @@ export function spreadFeature(
     run(run, random) {
       let spread = new Kind(run, random);
       const work = async (client: number): Promise<void> => {
-        const connection = new Connection(run, random, optionsFor(spread, expects));
+        const connection = new Connection(run, random, optionsFor(spread, kind));
         await repeat(run, random, pause, () => {
           if (!spread.isCurrent) spread = new Kind(run, random);
           return spread.round(connection, random, client);
@@ -125,7 +126,7 @@ export function spreadFeature(
         if (spread.constructor !== Kind || !spread.isCurrent || !spread.isReady) continue;
         const results: Result[] = [];
         for (const words of spread.reads)
-          results.push(await finalRead(run, words, optionsFor(spread, expects)));
+          results.push(await finalRead(run, words, optionsFor(spread, kind)));
         const values = results.map(({ value }) => value);
         spread.judge('the last read', values);
         spread.finish(results);

@@ -64,5 +64,5 @@ class Tokens extends Spread {
 export const crossTokens = spreadFeature('cross-tokens', Tokens, {
   clients: 3,
   pause: 120,
-  expects: /^ERR no such key/,
+  client: 'renaming',
 });

@@ -84,5 +84,5 @@ export const crossVectors = spreadFeature('cross-vectors', Points, {
   clients: 2,
   pause: 150,
   fits: (draft) => keepsLastingKeys(draft) && levelOf(draft) >= 3,
-  expects: /no such index$|^Index already exists|^TRYAGAIN the index has been/,
+  client: 'search',
 });

@@ -1,0 +1,123 @@
+import t from 'tap';
+import { ErrorReply } from '../../../../../src/resp/reply.ts';
+import { Connection } from '../../connection.ts';
+import { lowerLimits } from '../../limits.ts';
+import { story } from '../../story.ts';
+import { judge } from '../errors.ts';
+import { EXEMPTIONS } from './list.ts';
+
+const PORT = { 'raft.standalone-port': '6400' };
+
+/** Whether the judge accepts this error for a command that ends now. */
+function accepts(run, node, words, error: string, { client, isStandalone = true } = {}) {
+  const [start, end, reply] = [run.now - 10, run.now, new ErrorReply(error)];
+  const result = { words, node, start, end, reply, isAnswered: true, isStandalone };
+  const { args, restore } = t.capture(run, 'fail');
+  judge(run, result, { wasMember: true, wasRedirected: false, usedAt: start, client });
+  const isAccepted = args().length === 0;
+  restore();
+  return isAccepted;
+}
+
+t.test('each exemption has its own name in the report', async (t) => {
+  t.equal(new Set(EXEMPTIONS.map(({ name }) => name)).size, EXEMPTIONS.length);
+});
+
+t.test("a client's own error passes only for that client and command, and is counted", (t) =>
+  story(t, { groups: [1] }, async (run, [node]) => {
+    await run.sleep(7000);
+    const [rename, error] = [['RENAME', '{a}1', '{a}2'], 'ERR no such key'];
+    t.notOk(accepts(run, node, rename, error));
+    t.notOk(accepts(run, node, ['GET', '{a}1'], error, { client: 'renaming' }));
+    t.ok(accepts(run, node, rename, error, { client: 'renaming' }));
+    t.equal(run.report.failures['nothing to rename'], 1);
+  }),
+);
+
+t.test("only an operator's request may time out without a cause, and it counts as excused", (t) =>
+  story(t, { groups: [1] }, async (run, [node]) => {
+    await run.sleep(7000);
+    const options = { client: 'operator', isStandalone: false };
+    t.ok(accepts(run, node, ['RAFT.TRANSFER_LEADER'], 'TIMEOUT no reply', options));
+    t.notOk(accepts(run, node, ['GET', '{a}'], 'TIMEOUT no reply', options));
+    const excused = () => run.report.excused["operator's request"];
+    const before = excused();
+    await run.ask(node, 'RAFT.TRANSFER_LEADER');
+    await run.ask(node, 'GET', '{a}');
+    t.equal(excused(), before + 1);
+  }),
+);
+
+t.test('a server in no cluster must still answer what needs no group', (t) =>
+  story(t, { groups: [1] }, async (run) => {
+    const node = run.addNode();
+    node.boot();
+    await run.sleep(1000);
+    const options = { isStandalone: false };
+    t.ok(accepts(run, node, ['GET', '{a}'], 'TIMEOUT no reply', options));
+    t.ok(accepts(run, node, ['ROLE'], 'NOCLUSTER No Raft Cluster', options));
+    t.notOk(accepts(run, node, ['ROLE'], 'TIMEOUT no reply', options));
+  }),
+);
+
+const UNDECLARED = "for _, key in ipairs(ARGV) do redis.call('INCR', key) end";
+const MSET = ['MSET', '{a}', '1', '{b}', '1'];
+
+/** After `before`, one of the commands in `reaching` is refused when they are all sent at once. */
+const CASES = [
+  {
+    name: 'reply room',
+    limits: { replyRoom: 70_000, unmeasuredReplyBytes: 65_536 },
+    before: ['SETRANGE', '{a}', '100000', 'x'],
+    reaching: [['GET', '{a}']],
+  },
+  {
+    name: 'copied bytes',
+    limits: { lentBytes: 3000 },
+    before: ['MSET', '{a}', 'x'.repeat(4000), '{b}', 'x'.repeat(4000)],
+    reaching: [['BITOP', 'AND', '{a}', '{a}', '{b}']],
+  },
+  {
+    name: 'reruns',
+    limits: { reruns: 0 },
+    before: MSET,
+    reaching: [['EVAL', UNDECLARED, '0', '{a}', '{b}']],
+  },
+  {
+    name: 'full lock queue',
+    limits: { lockWaiters: 0 },
+    before: MSET,
+    reaching: [MSET, ...new Array(8).fill(['INCR', '{a}']), ...new Array(8).fill(['INCR', '{b}'])],
+  },
+];
+
+for (const { name, limits, before, reaching } of CASES) {
+  t.test(`${name}: the error passes only while the limit is reached`, (t) =>
+    story(
+      t,
+      { groups: [1, 1] },
+      async (run, [node]) => {
+        run.scenario.limits = limits;
+        t.teardown(lowerLimits(limits));
+        t.teardown(run.reached.watch());
+        const send = async (words, delay = 0) => {
+          const connection = new Connection(run, run.simulation.random, {
+            node,
+            isStandalone: true,
+          });
+          await connection.send([]);
+          await run.sleep(delay);
+          return connection.call(...words);
+        };
+        await run.sleep(7000);
+        await send(before);
+        const results = await Promise.all(reaching.map((words, i) => send(words, i % 8)));
+        const { words, error } = results.find((result) => result.error !== '');
+        t.ok(run.report.failures[name] > 0);
+        await run.sleep(1000);
+        t.notOk(accepts(run, node, words, error));
+      },
+      { ...PORT, 'raft.election-hold': '3000' },
+    ),
+  );
+}

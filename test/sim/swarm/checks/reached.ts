@@ -1,0 +1,145 @@
+import { LIMITS } from '../../../../src/base/limits.ts';
+import { ReadableDatabase } from '../../../../src/keyspace/readable-database.ts';
+import { keyBytes } from '../../../../src/keyspace/weight.ts';
+import { LockQueue } from '../../../../src/server/groups/cross-group/lock-queue.ts';
+import { Reruns } from '../../../../src/server/groups/cross-group/reruns.ts';
+import { ReplyRoom } from '../../../../src/server/session/reply-room.ts';
+import { Periods } from '../periods.ts';
+import type { Run } from '../run.ts';
+import type { Trial } from './trial.ts';
+
+/** Bytes that each copied key counts besides its value. */
+const BYTES_OF_A_KEY = 512;
+
+type Span = Pick<Trial, 'start' | 'end'>;
+
+interface Weighed {
+  readonly key: string;
+  /** The later ones are smaller, so the first since some time is the largest since then. */
+  readonly sizes: { readonly at: number; readonly bytes: number }[];
+}
+
+/** Replaces a method by one that gets the original's result too. Returns a function that undoes this. */
+function after(prototype, name: string, see: (self, args, result) => void): () => void {
+  const original = prototype[name];
+  prototype[name] = function (...args) {
+    const result = original.apply(this, args);
+    see(this, args, result);
+    return result;
+  };
+  return () => {
+    prototype[name] = original;
+  };
+}
+
+/**
+ * Records when the small limits of a scenario were reached. That can begin and end within one turn, so it
+ * measures whenever a server is about to decide. It does not ask what the server has decided.
+ */
+export class Reached {
+  readonly #run: Run;
+  readonly #marks: Periods;
+  readonly #reruns: WeakMap<Reruns, number> = new WeakMap();
+  /** By database and key. */
+  readonly #weighed: Map<string, Weighed> = new Map();
+
+  constructor(run: Run) {
+    this.#run = run;
+    this.#marks = new Periods(
+      () => run.now,
+      () => 0,
+    );
+  }
+
+  /** Watches all servers of the simulation, until the returned function is called. */
+  watch(): () => void {
+    const limits = this.#run.scenario.limits ?? {};
+    const ends = [
+      'replyRoom' in limits && [this.#watchReplies(limits.replyRoom)],
+      'lockWaiters' in limits && [this.#watchLockQueues(limits.lockWaiters)],
+      'reruns' in limits && [this.#watchReruns(limits.reruns)],
+      'lentBytes' in limits && this.#watchKeys(),
+    ].flatMap((some) => some || []);
+    return () => {
+      for (const end of ends) end();
+    };
+  }
+
+  /** Whether a reply did not fit beside what the clients of its node held. */
+  replyRoom({ start, end }: Span): boolean {
+    return this.#marks.held(['reply room'], start, end);
+  }
+
+  /** Whether a command had to wait at a group that this one needs, and the queue there was full. */
+  lockWaiters({ needed, start, end }: Trial): boolean {
+    const queues = needed.groups.map(({ clusterId }) => `queue of ${clusterId}`);
+    return this.#marks.held(queues, start, end);
+  }
+
+  /** Whether a script had used up its reruns, and missed a key again. */
+  reruns({ start, end }: Span): boolean {
+    return this.#marks.held(['reruns'], start, end);
+  }
+
+  /** Whether those of its keys that a server has looked at for a copy were together too large. */
+  lentBytes({ commands, needed, start }: Trial): boolean {
+    const named = new Set(commands.flat());
+    let sum = 0;
+    for (const { key, sizes } of this.#weighed.values()) {
+      if (needed.isForAllSlots || named.has(key))
+        sum += sizes.find(({ at }) => at >= start)?.bytes ?? 0;
+    }
+    return sum > LIMITS.lentBytes;
+  }
+
+  #watchReplies(room: number): () => void {
+    return after(ReplyRoom.prototype, 'grants', (self, [, bytes]) => {
+      const { server } =
+        this.#run.fleet.all.find((one) => one.server?.facts.replyRoom === self) ?? {};
+      let held = server?.clients.heldBytes ?? 0;
+      for (const { replies } of server?.relayed ?? []) held += replies.out.length;
+      if (held + bytes > room) this.#marks.mark('reply room');
+    });
+  }
+
+  #watchLockQueues(most: number): () => void {
+    return after(LockQueue.prototype, 'admit', (queue, [{ clusterId }], verdict) => {
+      if (verdict?.kind === 'wait' && queue.count >= most)
+        this.#marks.mark(`queue of ${clusterId}`);
+    });
+  }
+
+  #watchReruns(most: number): () => void {
+    return after(Reruns.prototype, 'learn', (script) => {
+      const count = (this.#reruns.get(script) ?? 0) + 1;
+      this.#reruns.set(script, count);
+      if (count > most) this.#marks.mark('reruns');
+    });
+  }
+
+  /** A value that is too large may exist only in a run that is then rolled back. */
+  #watchKeys(): (() => void)[] {
+    const { prototype } = ReadableDatabase;
+    const { forEachName } = prototype;
+    const weigh = (database: ReadableDatabase, key: string, value?): void =>
+      this.#weigh(database.index, key, value === undefined ? key.length : keyBytes(key, value));
+    prototype.forEachName = function (visit) {
+      forEachName.call(this, (key, ...more) => {
+        weigh(this, key);
+        return visit(key, ...more);
+      });
+    };
+    return [
+      after(prototype, 'peek', (database, [key], value) => weigh(database, key, value)),
+      () => {
+        prototype.forEachName = forEachName;
+      },
+    ];
+  }
+
+  #weigh(db: number, key: string, size: number): void {
+    const [name, bytes] = [`${db} ${key}`, BYTES_OF_A_KEY + size];
+    const larger = this.#weighed.get(name)?.sizes.filter((one) => one.bytes > bytes) ?? [];
+    this.#weighed.set(name, { key, sizes: [...larger, { at: this.#run.now, bytes }] });
+  }
+}
