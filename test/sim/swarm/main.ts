@@ -30,7 +30,7 @@ const { values } = parseArgs({
 setCompilerFlags({ ...USUAL_FLAGS, budget: 20_000, checks: 60, small: 0, inlining: 200 });
 // Sources must be patched before the server is loaded.
 if (values.planted !== undefined) patchSources(values.planted);
-const { FAULTS, featureNamed } = await import('./features.ts');
+const { featureNamed } = await import('./features.ts');
 const { play } = await import('./play.ts');
 const { drawScenario, scenarioText } = await import('./scenario.ts');
 const { kindOf, shrink } = await import('./shrink.ts');
@@ -125,7 +125,7 @@ async function search(): Promise<void> {
   );
   print(total.text);
   // A search that is narrowed to some faults may rightly keep the cluster down.
-  const weaknesses = values.features ? [] : total.weaknesses(FAULTS.map(({ name }) => name));
+  const weaknesses = values.features ? [] : total.weaknesses();
   for (const weakness of weaknesses) print(`TOO WEAK: ${weakness}`);
   for (const [kind, seeds] of kinds)
     print(`${seeds.length} × ${kind}: seeds ${seeds.slice(0, 8).join(' ')}`);

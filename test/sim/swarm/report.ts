@@ -1,11 +1,14 @@
 /**
- * At most this share of the commands may be excused, and at least this share of a fault's steps must take
- * effect.
+ * The most that may be excused, from so many runs on. One run's share has a standard deviation of about
+ * 15 points, so that of 25 runs is uncertain by 3 points, and that of 1000 runs by half a point.
  */
-const MAX_EXCUSED = 0.25;
+const MAX_EXCUSED = [
+  { runs: 1000, share: 0.15 },
+  { runs: 25, share: 0.25 },
+] as const;
+/** At least this share of the steps of an action or a fault must take effect. */
 const MIN_EFFECTIVE = 0.5;
-/** Fewer runs, or fewer steps of a fault, say too little about these shares. */
-const ENOUGH_RUNS = 25;
+/** Fewer steps say too little about it. */
 const ENOUGH_STEPS = 30;
 
 type Counts = Record<string, number>;
@@ -72,16 +75,18 @@ export class Report {
   }
 
   /** The ways in which the runs were too weak to trust. */
-  weaknesses(faults: readonly string[]): string[] {
+  weaknesses(): string[] {
     const { steps, effective, excusedShare } = this;
-    const found = faults
+    const found = Object.keys(steps)
+      .sort()
       .filter(
         (name) => steps[name] >= ENOUGH_STEPS && effective[name] < MIN_EFFECTIVE * steps[name],
       )
       .map((name) => `only ${effective[name]} of ${steps[name]} steps of ${name} took effect`);
-    if (this.runs >= ENOUGH_RUNS && excusedShare > MAX_EXCUSED)
+    const most = MAX_EXCUSED.find(({ runs }) => this.runs >= runs)?.share ?? 1;
+    if (excusedShare > most)
       found.push(
-        `${percent(excusedShare)} of the commands were excused, and the limit is ${percent(MAX_EXCUSED)}`,
+        `${percent(excusedShare)} of the commands were excused, and the limit is ${percent(most)}`,
       );
     return found;
   }

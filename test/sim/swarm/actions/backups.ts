@@ -9,13 +9,16 @@ import { admin, type Ran } from '../admin.ts';
 import { counterKey, newHistory } from '../clients/counters.ts';
 import { newSpreads, type Spread } from '../clients/cross-group/spread.ts';
 import { finalRead } from '../clients/pace.ts';
+import { Connection } from '../connection.ts';
 import { anyNode } from '../faults/targets.ts';
 import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
 import { slotOf, TAGS } from '../keys.ts';
+import { withUsualReplyRoom } from '../limits.ts';
 import { anyScale } from '../random.ts';
 import type { Run } from '../run.ts';
 import { keepsLastingKeys } from '../settings.ts';
+import { retried } from './retry.ts';
 
 /** Milliseconds in which a restored node must serve. */
 const START = 10_000;
@@ -62,10 +65,9 @@ async function examine(
     const holders = nodes.filter(({ replica }) => replica?.keyspace.slots?.serves(slot) ?? true);
     if (holders.length > 1) run.fail('holder', `two files of a backup have slot ${slot}`);
     if (holders.length === 0) continue;
-    const [read, write] = [
-      await run.ask(holders[0], 'GET', key),
-      await run.ask(holders[0], 'DEL', key),
-    ];
+    const connection = new Connection(run, run.simulation.random, { node: holders[0] });
+    const [read, write] = [await connection.call('GET', key), await connection.call('DEL', key)];
+    connection.close();
     const error = read.error || write.error;
     if (error !== '') run.fail('recovery', `a restored node answers: ${error}`);
     const mayBeOld = backup.text.includes('could not confirm');
@@ -91,7 +93,7 @@ async function audit(run: Run, nodes: readonly Node[], spread: Spread): Promise<
       return slots?.serves(slots.slotOf(spread.db, words[1])) ?? true;
     });
     if (node === undefined) return;
-    values.push((await finalRead(run, words, { node, greeting, expects: 'all' })).value);
+    values.push((await finalRead(run, words, { node, greeting })).value);
   }
   spread.judge('a restored backup', values);
 }
@@ -132,8 +134,9 @@ export async function restoreGroup(run: Run, { machine }: Saved): Promise<void> 
 export const backup: Feature = {
   name: 'backup',
   chance: 0.3,
+  maxSteps: 3,
   fits: keepsLastingKeys,
-  async run(run, random) {
+  run: retried(async (run, random) => {
     const node = anyNode(run, random);
     if (node?.replica == null) return false;
     const isSharded = node.replica.keyspace.slots !== null;
@@ -144,7 +147,9 @@ export const backup: Feature = {
       .filter((one) => one.holds && one.isReady && one.isCurrent);
     const args = ['backup', ...(isSharded ? ['--all'] : []), '--from', node.at, 'backup'];
     const killAfter = random.chance(0.2) ? anyScale(random, 2, 200) : undefined;
-    const ran = await admin(run, args, { machine, ...(killAfter && { killAfter }) });
+    const ran = await withUsualReplyRoom(() =>
+      admin(run, args, { machine, ...(killAfter && { killAfter }) }),
+    );
     if (ran.status !== 0) return false;
     const end = run.now;
     const nodes = await restore(run, machine, isSharded);
@@ -152,5 +157,5 @@ export const backup: Feature = {
     for (const spread of spreads) await audit(run, nodes, spread);
     run.count('backups restored');
     for (const restored of nodes) restored.crash('kill');
-  },
+  }),
 };

@@ -6,6 +6,7 @@ import { counterKey, newHistory } from '../clients/counters.ts';
 import { newSpreads } from '../clients/cross-group/spread.ts';
 import type { Feature } from '../feature.ts';
 import { TAGS } from '../keys.ts';
+import { withUsualReplyRoom } from '../limits.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { isAboveFirstLevel, keepsLastingKeys } from '../settings.ts';
@@ -35,8 +36,7 @@ function recordCounters(
   }
 }
 
-/** Returns null if the export's pieces are larger than the scenario's lowered room for replies. */
-async function exportOnce(run: Run, random: Prng): Promise<boolean | null> {
+async function exportOnce(run: Run, random: Prng): Promise<boolean> {
   const node = pick(
     random,
     run.fleet.nodes.filter(({ isVoter }) => isVoter),
@@ -45,9 +45,8 @@ async function exportOnce(run: Run, random: Prng): Promise<boolean | null> {
   const machine = run.newMachine('admin');
   const keys = TAGS.map((tag) => counterKey(run, tag));
   const spreads = run.state(newSpreads).filter((one) => one.holds && one.isReady);
-  const ran = await admin(run, ['export', '--from', node.at, 'dump.rdb'], { machine });
-  const { replyRoom } = run.scenario.limits ?? {};
-  if (replyRoom !== undefined && ran.text.includes('reply would need too much memory')) return null;
+  const args = ['export', '--from', node.at, 'dump.rdb'];
+  const ran = await withUsualReplyRoom(() => admin(run, args, { machine }));
   if (ran.status !== 0 || node.isForeign) return false;
   const { data } = imported(machine.disk.contents('dump.rdb') as Buffer);
   recordCounters(run, data, keys, ran);
@@ -70,8 +69,7 @@ export const exportFile: Feature = {
   async run(run, random) {
     const start = run.now;
     for (let left = ATTEMPTS; left > 0; left--) {
-      const isExported = await exportOnce(run, random);
-      if (isExported !== false) return isExported === true;
+      if (await exportOnce(run, random)) return true;
       await run.hold(random.below(3000));
     }
     if (

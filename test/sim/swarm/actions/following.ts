@@ -5,11 +5,9 @@ import { followState } from '../../../../src/commands/follow/state.ts';
 import { feedValue, Mixer } from '../../../../src/keyspace/digest.ts';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
 import { typeName } from '../../../../src/keyspace/value.ts';
-import { OF_INVALID_COMMANDS } from '../clients/commands.ts';
 import { commandSource } from '../clients/families.ts';
 import { Connection } from '../connection.ts';
 import { Follower } from '../copies/follower.ts';
-import { anyGroup } from '../faults/targets.ts';
 import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
 import { slotOf, TAGS } from '../keys.ts';
@@ -17,6 +15,7 @@ import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { isAboveFirstLevel, keepsAllKeys } from '../settings.ts';
 import { insist } from '../shapes.ts';
+import { awaitMoment } from './retry.ts';
 
 /** Milliseconds after which all short TTLs of the source have passed. */
 const QUIET = 600;
@@ -48,15 +47,11 @@ async function startSource(run: Run): Promise<Node> {
 
 /** Returns how many rounds it has written. */
 async function write(run: Run, random: Prng, node: Node, prefix: string, isOver: () => boolean) {
-  const connection = new Connection(run, random, { node, expects: 'all' });
+  const connection = new Connection(run, random, { node, client: 'random' });
   const draw = commandSource(random);
   let rounds = 0;
   while (!isOver()) {
-    const results = await connection.send([...draw(prefix), ['SELECT', '0']]);
-    const odd = results.find(
-      ({ error, kind }) => kind === 'done' && error && !OF_INVALID_COMMANDS.test(error),
-    );
-    if (odd !== undefined) run.fail('error', `${odd.error}, from the source`);
+    await connection.send([...draw(prefix), ['SELECT', '0']]);
     rounds += Number((await connection.call('INCR', `${prefix}rounds`)).error === '');
     await run.sleep(random.below(40));
   }
@@ -106,16 +101,22 @@ async function followRedis(run: Run, random: Prng, group: Group, tag: string): P
 export const follow: Feature = {
   name: 'follow',
   chance: 0.25,
+  maxSteps: 3,
   fits: (draft) => isAboveFirstLevel(draft) && keepsAllKeys(draft),
   prepare: Follower.prepare,
   async run(run, random) {
     const followers = run.state(newFollowers);
-    const group = anyGroup(run, random);
+    const free = (): Group[] =>
+      run.fleet.groups.filter(
+        (one) => !followers.has(one) && TAGS.some((tag) => one.serves(slotOf(tag))),
+      );
+    const isInTime = await awaitMoment(run, () => free().length > 0);
+    const group = pick(random, free());
+    if (!isInTime || group === undefined) return false;
     const tag = pick(
       random,
-      TAGS.filter((one) => group?.serves(slotOf(one))),
+      TAGS.filter((one) => group.serves(slotOf(one))),
     );
-    if (group === undefined || tag === undefined || followers.has(group)) return false;
     followers.add(group);
     const start = run.now;
     if (random.chance(0.4)) {

@@ -6,6 +6,7 @@ import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
+import { retried } from './retry.ts';
 
 /** More servers would only make a run slow. */
 const MAX_NODES = 10;
@@ -221,8 +222,9 @@ export const remove: Feature = {
 export const replace: Feature = {
   name: 'replace',
   chance: 0.25,
+  maxSteps: 3,
   repair: repairMembers,
-  async run(run, random) {
+  run: retried(async (run, random) => {
     const group = anyGroup(run, random);
     const [node] = group === undefined ? [] : await emptyNodes(run, 1);
     if (group === undefined || node === undefined) return false;
@@ -230,7 +232,7 @@ export const replace: Feature = {
     const isIn = (): boolean => node.group === group && node.isVoter && group.isWhole;
     const hasJoined = await run.tasks.until(isIn, 5000);
     return hasJoined && !run.isCalming && isSuccess(await removeAny(run, random, group));
-  },
+  }),
 };
 
 export const transfer: Feature = {

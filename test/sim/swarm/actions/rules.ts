@@ -4,7 +4,8 @@ import { anyNode } from '../faults/targets.ts';
 import type { Feature } from '../feature.ts';
 import { slotOf, spreadPrefix, TAGS } from '../keys.ts';
 import { pick } from '../random.ts';
-import { hasStandalonePort, isAboveFirstLevel } from '../settings.ts';
+import { hasStandalonePort, levelOf } from '../settings.ts';
+import { retried } from './retry.ts';
 import { perhapsInterrupted } from './sharding.ts';
 
 /** Adds or drops a rule for the keys of the clients across groups, which must not notice. */
@@ -12,8 +13,8 @@ export const placementRule: Feature = {
   name: 'placement-rule',
   chance: 0.3,
   weight: 2,
-  fits: (draft) => hasStandalonePort(draft) && isAboveFirstLevel(draft),
-  async run(run, random) {
+  fits: (draft) => hasStandalonePort(draft) && levelOf(draft) > 2,
+  run: retried(async (run, random) => {
     const node = anyNode(run, random);
     if (node === undefined) return false;
     const old = random.chance(0.5)
@@ -38,5 +39,5 @@ export const placementRule: Feature = {
     if (status === 0) run.count(old ? 'rules dropped' : 'rules added');
     if (status === 0 && zone) run.count('rules homed');
     return status === 0;
-  },
+  }),
 };

@@ -9,9 +9,10 @@ import type { Group } from '../fleet.ts';
 import { GAP, slotOf, TAGS } from '../keys.ts';
 import { anyScale, between, pick, shuffled } from '../random.ts';
 import type { Run } from '../run.ts';
-import { isAboveFirstLevel } from '../settings.ts';
+import { isAboveFirstLevel, levelOf } from '../settings.ts';
 import { clockOffset } from '../shapes.ts';
 import { emptyNodes, naming, removing, repairMembers } from './members.ts';
+import { retried } from './retry.ts';
 
 const MAX_GROUPS = 4;
 
@@ -29,12 +30,16 @@ const REFUSALS: readonly (readonly [RegExp, readonly Condition[] | null])[] = [
 
 const isSharded = ({ shape }: Pick<Draft, 'shape'>): boolean => shape.groups.length > 1;
 
-/** Moves some of the slots that hold keys. */
-async function moveSome(run: Run, random: Prng, source?: Group, target?: Group): Promise<void> {
+/** Servers with raft.peers would form their group again. */
+const canShrink = (draft: Pick<Draft, 'shape'>): boolean => draft.shape.peers === undefined;
+
+/** Moves some of the slots that hold keys. Returns whether they have moved. */
+async function moveSome(run: Run, random: Prng, source?: Group, target?: Group): Promise<boolean> {
   const leader = source?.leader;
-  const slots = TAGS.map(slotOf).filter((slot) => source?.serves(slot) && random.chance(0.7));
+  const served = shuffled(random, TAGS.map(slotOf)).filter((slot) => source?.serves(slot));
+  const slots = served.filter((_, i) => i === 0 || random.chance(0.6));
   if (leader === undefined || target === undefined || source === target || slots.length === 0)
-    return;
+    return false;
   run.stir();
   await run.sleep(random.float() * 3);
   const { error, start, isAnswered } = await run.conditions.during('moving', () =>
@@ -44,77 +49,98 @@ async function moveSome(run: Run, random: Prng, source?: Group, target?: Group):
   if (error.includes('was cancelled')) run.count('moves cancelled');
   const excuses = REFUSALS.find(([pattern]) => pattern.test(error))?.[1] ?? null;
   // A move may wait for others, and for a backup.
-  if (excuses === null || !isAnswered || run.conditions.held(excuses, start)) return;
+  if (excuses === null || !isAnswered || run.conditions.held(excuses, start)) return error === '';
   run.observer.look();
   if (!run.conditions.held(excuses, start))
     run.fail('error', `${error}, for a move from ${leader.name} at ${start.toFixed(0)} ms`);
+  return false;
+}
+
+/** Returns whether any slot has moved. */
+async function moveSeveral(run: Run, random: Prng): Promise<boolean> {
+  let hasMoved = false;
+  for (let left = pick(random, [1, 1, 3, 8]); left > 0 && !run.isCalming; left--) {
+    const source = run.fleet.holder(slotOf(pick(random, TAGS)));
+    const others = run.fleet.groups.filter(
+      ({ id }) => source?.slots?.group(id) && id !== source.id,
+    );
+    if (await moveSome(run, random, source, pick(random, others))) hasMoved = true;
+    await run.sleep(anyScale(random, 1, 500));
+  }
+  return hasMoved;
 }
 
 export const move: Feature = {
   name: 'move',
   chance: 0.8,
   weight: 3,
-  fits: isAboveFirstLevel,
-  async run(run, random) {
-    const before = run.counts['slots moved'];
-    for (let left = pick(random, [1, 1, 3, 8]); left > 0 && !run.isCalming; left--) {
-      const source = run.fleet.holder(slotOf(pick(random, TAGS)));
-      const others = run.fleet.groups.filter(
-        ({ id }) => source?.slots?.group(id) && id !== source.id,
-      );
-      await moveSome(run, random, source, pick(random, others));
-      await run.sleep(anyScale(random, 1, 500));
-    }
-    return run.counts['slots moved'] !== before;
-  },
+  fits: (draft) => isSharded(draft) && isAboveFirstLevel(draft),
+  repair: repairMembers,
+  run: retried(async (run, random) => {
+    await ensureSeveralGroups(run, random);
+    return moveSeveral(run, random);
+  }),
 };
 
 export const cancel: Feature = {
   name: 'cancel',
   chance: 0.15,
   fits: isSharded,
-  async run(run, random) {
+  repair: repairMembers,
+  run: retried(async (run, random) => {
+    await ensureSeveralGroups(run, random);
     const findSource = (): Group | undefined =>
       run.fleet.groups.find(({ leader }) => leader?.server?.groups.moves.isIdle === false);
     const before = run.counts['moves cancelled'];
     // A move takes milliseconds, so there is rarely one to cancel unless this step starts it.
-    const moving = findSource() ? undefined : move.run(run, random);
+    const moving = findSource() ? undefined : moveSeveral(run, random);
     await run.tasks.until(findSource, 1000, 1);
     await run.sleep(random.float() * pick(random, [0, 2, 8]));
     const leader = (findSource() ?? anyGroup(run, random))?.leader;
     if (leader) await run.ask(leader, 'RAFT.SLOTS', 'CANCEL', `0-${SLOTS - 1}`);
     await moving;
     return run.counts['moves cancelled'] !== before;
-  },
+  }),
 };
 
 /** A new group of one, as `redis-cli --cluster add-node` and `reshard` make it; also the first sharding. */
+async function addOne(run: Run, random: Prng): Promise<boolean> {
+  const source = run.fleet.holder(slotOf(pick(random, TAGS)));
+  const { leader } = source ?? {};
+  if (leader === undefined || run.fleet.groups.length >= MAX_GROUPS) return false;
+  const offset = run.scenario.clocks === 'groups' ? clockOffset(random) : undefined;
+  const [node] = await emptyNodes(run, 1, offset);
+  if (node === undefined) return false;
+  const met = await run.ask(node, 'CLUSTER', 'MEET', leader.address.host, '6379');
+  const name = await run.ask(leader, 'CLUSTER', 'MYID');
+  if (met.error !== '' || name.error !== '') return false;
+  // The MEET may have taken so long that it has met another server at that address.
+  if (!String(name.value).startsWith(source.id)) {
+    await run.ask(node, 'CLUSTER', 'RESET');
+    return false;
+  }
+  const founded = await run.ask(node, 'CLUSTER', 'SETSLOT', '0', 'IMPORTING', String(name.value));
+  run.fleet.poll();
+  if (founded.error !== '') return false;
+  await moveSome(run, random, source, node.group ?? undefined);
+  // A scenario that begins with one group has no other steps that move slots back and forth.
+  if (!isSharded(run.scenario) && random.chance(0.7)) await moveSeveral(run, random);
+  return true;
+}
+
 export const addGroup: Feature = {
   name: 'add-group',
   chance: 0.5,
+  maxSteps: 2,
   fits: isAboveFirstLevel,
   repair: repairMembers,
-  async run(run, random) {
-    const source = run.fleet.holder(slotOf(pick(random, TAGS)));
-    const { leader } = source ?? {};
-    if (leader === undefined || run.fleet.groups.length >= MAX_GROUPS) return false;
-    const offset = run.scenario.clocks === 'groups' ? clockOffset(random) : undefined;
-    const [node] = await emptyNodes(run, 1, offset);
-    if (node === undefined) return false;
-    const met = await run.ask(node, 'CLUSTER', 'MEET', leader.address.host, '6379');
-    const name = await run.ask(leader, 'CLUSTER', 'MYID');
-    if (met.error !== '' || name.error !== '') return false;
-    // The MEET may have taken so long that it has met another server at that address.
-    if (!String(name.value).startsWith(source.id)) {
-      await run.ask(node, 'CLUSTER', 'RESET');
-      return false;
-    }
-    const founded = await run.ask(node, 'CLUSTER', 'SETSLOT', '0', 'IMPORTING', String(name.value));
-    run.fleet.poll();
-    if (founded.error === '') await moveSome(run, random, source, node.group ?? undefined);
-    return founded.error === '';
-  },
+  run: retried(addOne),
 };
+
+/** Earlier steps may have left only one. */
+async function ensureSeveralGroups(run: Run, random: Prng): Promise<void> {
+  if (isSharded(run.scenario) && run.fleet.groups.length === 1) await addOne(run, random);
+}
 
 export function perhapsInterrupted(random: Prng): { killAfter?: number } {
   return random.chance(0.4) ? { killAfter: anyScale(random, 2, 2000) } : {};
@@ -125,7 +151,7 @@ export const balance: Feature = {
   chance: 0.25,
   fits: isAboveFirstLevel,
   repair: repairMembers,
-  async run(run, random) {
+  run: retried(async (run, random) => {
     const seed = anyNode(run, random);
     if (seed === undefined) return false;
     const copies = between(random, 1, 3);
@@ -146,7 +172,7 @@ export const balance: Feature = {
     };
     // It also transfers leaders.
     return !seed.isForeign && run.conditions.during('outage', () => naming(run, [seed], repeated));
-  },
+  }),
 };
 
 /** A member that was down while its whole group left has nobody to tell it so. */
@@ -168,7 +194,6 @@ async function stopLeftovers(run: Run): Promise<void> {
 
 async function removeOne(run: Run, random: Prng, group: Group | undefined): Promise<boolean> {
   const seed = run.fleet.groups.find((other) => other !== group)?.leader;
-  // Servers with raft.peers would form their group again.
   if (seed === undefined || group?.nodes.some(({ settings }) => 'raft.peers' in settings))
     return false;
   if (!run.fleet.groups.every(({ isWhole }) => isWhole)) return false;
@@ -183,9 +208,13 @@ async function removeOne(run: Run, random: Prng, group: Group | undefined): Prom
 export const removeGroup: Feature = {
   name: 'remove-group',
   chance: 0.15,
-  fits: isSharded,
+  maxSteps: 2,
+  fits: (draft) => isSharded(draft) && canShrink(draft),
   repair: stopLeftovers,
-  run: (run, random) => removeOne(run, random, anyGroup(run, random)),
+  run: retried(async (run, random) => {
+    await ensureSeveralGroups(run, random);
+    return removeOne(run, random, anyGroup(run, random));
+  }),
 };
 
 /** The shortest way to a sharded cluster of one group: it meets an empty server, and forgets it. */
@@ -201,25 +230,35 @@ async function shardAlone(run: Run, random: Prng, group: Group): Promise<void> {
   }
 }
 
-/** The way back to an ordinary cluster. The request is also made when it must be refused. */
+async function askToUnshard(run: Run, random: Prng, { leader }: Group): Promise<void> {
+  if (leader === undefined) return;
+  if (random.chance(0.5)) await run.ask(leader, 'RAFT.SLOTS', 'UNSHARD');
+  else await admin(run, ['cluster', 'unshard', leader.at], perhapsInterrupted(random));
+}
+
+/** The request is also made when it must be refused. */
+async function endSharding(run: Run, random: Prng): Promise<boolean> {
+  const [last, ...others] = shuffled(random, run.fleet.groups);
+  if (last === undefined) return false;
+  if (last.slots === null && others.length === 0) await shardAlone(run, random, last);
+  if (others.length > 0 && random.chance(0.2)) await askToUnshard(run, random, last);
+  for (const group of others) await removeOne(run, random, group);
+  const wasSharded = last.slots !== null;
+  await askToUnshard(run, random, last);
+  if (!wasSharded || last.slots !== null) return false;
+  run.count('ends of sharding');
+  return true;
+}
+
+/** The way back to an ordinary cluster. */
 export const unshard: Feature = {
   name: 'unshard',
   chance: 0.3,
   weight: 2,
-  fits: isAboveFirstLevel,
+  maxSteps: 2,
+  fits: (draft) => levelOf(draft) > 2 && (canShrink(draft) || !isSharded(draft)),
   repair: stopLeftovers,
-  async run(run, random) {
-    const [last, ...others] = shuffled(random, run.fleet.groups);
-    if (last?.slots === null && others.length === 0) await shardAlone(run, random, last);
-    if (random.chance(0.8)) for (const group of others) await removeOne(run, random, group);
-    const node = last?.leader;
-    if (node === undefined) return false;
-    const wasSharded = last.slots !== null;
-    if (random.chance(0.5)) await run.ask(node, 'RAFT.SLOTS', 'UNSHARD');
-    else await admin(run, ['cluster', 'unshard', node.at], perhapsInterrupted(random));
-    if (!wasSharded || last.slots !== null) return false;
-    run.count('ends of sharding');
-  },
+  run: retried(endSharding),
 };
 
 /** Operators give the slots without a group to any group. */
@@ -227,8 +266,10 @@ export const claim: Feature = {
   name: 'claim',
   chance: 1,
   weight: 4,
+  maxSteps: 1,
+  notAfter: ['balance', 'unshard', 'remove-group'],
   fits: ({ shape }) => shape.gap === true,
-  async run(run, random) {
+  run: retried(async (run, random) => {
     const ask = async ({ nodes }: Group): Promise<boolean> => {
       await run.sleep(random.chance(0.7) ? 0 : anyScale(random, 1, 100));
       const node = pick(random, nodes);
@@ -248,7 +289,7 @@ export const claim: Feature = {
         .map(ask),
     );
     return accepted.includes(true);
-  },
+  }),
 };
 
 /** What `cluster status` advises for slots without a group. */
