@@ -187,10 +187,14 @@ export class Group {
   /** All its members have gone back to this entry. */
   rewind(index: number): void {
     this.#index = index;
+    this.#fleet.rewound(this);
   }
 }
 
 interface FleetEvents {
+  /** Called at least once for each process of a member. A witness is found only by the next poll. */
+  memberFound(node: Node, member: Replica, group: Group): void;
+  rewound(group: Group): void;
   slotsChanged(group: Group): void;
   loadBegan(group: Group): void;
   /** A load has deleted the old data for good. One that is undone loses nothing. */
@@ -207,6 +211,7 @@ export class Fleet {
   readonly #prefix: string;
   readonly #events: FleetEvents;
   readonly #groups: Map<string, Group> = new Map();
+  #hasRewound = false;
 
   /** `prefix` begins the names of its servers. */
   constructor(simulation: Simulation, prefix: string, events: FleetEvents) {
@@ -226,6 +231,11 @@ export class Fleet {
 
   get hasHadSeveralGroups(): boolean {
     return this.#groups.size > 1;
+  }
+
+  /** Whether a whole group has ever lost its files, or gone back to older ones. */
+  get hasLostData(): boolean {
+    return this.#hasRewound || [...this.#groups.values()].some(({ isLost }) => isLost);
   }
 
   /** Those that have not been restored. */
@@ -255,9 +265,15 @@ export class Fleet {
       if (node.isForeign) return;
       node.group = this.#group(replica.clusterId);
       this.#watch(node.group, replica.keyspace);
+      this.#events.memberFound(node, replica, node.group);
     };
     this.all.push(node);
     return node;
+  }
+
+  rewound(group: Group): void {
+    this.#hasRewound = true;
+    this.#events.rewound(group);
   }
 
   at(host: string): Node | undefined {
@@ -274,6 +290,10 @@ export class Fleet {
       const member = node.machine.running ? node.server?.node.member : null;
       node.hasLed ||= node.leads;
       if (member) node.group = this.#group(member.clusterId);
+      for (const one of node.members) {
+        const group = one.isWitness ? this.#groups.get(one.clusterId) : undefined;
+        if (group !== undefined) this.#events.memberFound(node, one, group);
+      }
     }
     for (const group of this.groups) {
       const members = group.leader?.replica?.raft.configuration.members;

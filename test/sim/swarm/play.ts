@@ -29,6 +29,7 @@ export interface Verdict {
 export async function play(scenario: Scenario, options: RunOptions = {}): Promise<Verdict> {
   const run = new Run(scenario, options);
   run.cleanups.push(lowerLimits(scenario.limits), run.needs.locks.watchAttempts());
+  run.cleanups.push(run.reached.watch());
   let isOver = false;
   run.tasks.spawn(async () => {
     await phases(run);

@@ -5,10 +5,13 @@ import { Availability } from './checks/availability.ts';
 import { checkHolders } from './checks/holders.ts';
 import { Needs } from './checks/needs.ts';
 import { Observer } from './checks/observer.ts';
+import { Reached } from './checks/reached.ts';
 import { Conditions } from './conditions.ts';
 import { Connection, type Result, shown } from './connection.ts';
 import type { Scenario } from './feature.ts';
 import { Fleet, type Node, type Settings } from './fleet.ts';
+import { Probes } from './invariants/probes.ts';
+import type { Applied } from './invariants/transactions.ts';
 import { Keys } from './keys.ts';
 import { Report } from './report.ts';
 import { clockOffset } from './shapes.ts';
@@ -16,6 +19,7 @@ import { Tasks } from './tasks.ts';
 
 /** Which promise was broken. `harness`: the search itself is at fault. */
 export type Check =
+  | 'invariant'
   | 'history'
   | 'holder'
   | 'ttl'
@@ -39,6 +43,8 @@ export interface RunOptions {
   readonly log?: (line: string) => void;
   /** Called for each server before it starts, to plant a bug. */
   readonly plant?: (node: Node) => void;
+  /** False: the invariants are not checked, which lets a test see what the other checks find. */
+  readonly hasProbes?: boolean;
 }
 
 /** How far a run has come. All its sites share this. */
@@ -62,6 +68,7 @@ export class Run {
   readonly conditions: Conditions;
   readonly availability: Availability = new Availability(this);
   readonly needs: Needs = new Needs(this);
+  readonly reached: Reached;
   readonly report: Report;
   readonly observer: Observer;
   readonly keys: Keys = new Keys();
@@ -74,6 +81,8 @@ export class Run {
   readonly beforeStart: ((node: Node) => void)[] = [];
   /** They get each line that a server logs. */
   readonly logReaders: ((line: string, server: string) => void)[] = [];
+  /** They get each log entry, when the first member of its group has applied it. */
+  readonly entryReaders: ((run: Run, entry: Applied) => void)[] = [];
   /** Called when the run is over, to undo what would outlast it. */
   readonly cleanups: (() => void)[] = [];
   /** The node that clients prefer. */
@@ -104,6 +113,7 @@ export class Run {
       for (const read of owner.logReaders) read(line, name);
     };
     this.#progress = first === undefined ? newProgress() : first.#progress;
+    this.reached = first?.reached ?? new Reached(this);
     this.report = first?.report ?? new Report();
     this.counts = first?.counts ?? {};
     this.simulation =
@@ -112,7 +122,10 @@ export class Run {
       first?.tasks ?? new Tasks(this.simulation, (error) => this.fail('harness', stackOf(error)));
     this.conditions = new Conditions(() => this.now);
     this.clientMachine = first?.clientMachine ?? this.simulation.machine('clients');
+    const probes = options.hasProbes === false ? null : new Probes(this);
     this.fleet = new Fleet(this.simulation, site ? `${site.name}-` : '', {
+      memberFound: (node, member, group) => probes?.attach(node, member, group),
+      rewound: (group) => probes?.forget(group),
       slotsChanged: (group) => checkHolders(this, group),
       loadBegan: () => this.conditions.mark('load'),
       dataReplaced: (group) => this.keys.destroy((slot) => group.serves(slot)),
@@ -241,7 +254,7 @@ export class Run {
 
   /** An operator's command over a new connection. The caller judges its errors. */
   async ask(node: Node, ...words: string[]): Promise<Result> {
-    const connection = new Connection(this, this.#random, { node, expects: 'all' });
+    const connection = new Connection(this, this.#random, { node, client: 'operator' });
     const result = await connection.call(...words);
     connection.close();
     const said = result.error || JSON.stringify(result.value)?.slice(0, 100);

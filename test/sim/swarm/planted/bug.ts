@@ -47,11 +47,12 @@ export function withWorld(change: (world: World) => World): Bug['node'] {
   };
 }
 
-export function inScenario(outline: Outline): Runs {
+/** Without probes, a bug must show in what clients see. */
+export function inScenario(outline: Outline, { hasProbes = false } = {}): Runs {
   return async function* (plant) {
     const scenario = scenarioOf(outline);
     for (let { seed } = scenario; seed < scenario.seed + ATTEMPTS; seed++) {
-      const { problem } = await play({ ...scenario, seed }, { plant });
+      const { problem } = await play({ ...scenario, seed }, { plant, hasProbes });
       yield problem === null ? 'no problem' : `${problem.check}: ${problem.text}`;
     }
   };

@@ -1,5 +1,6 @@
 import type { Bug, Bugs } from './bug.ts';
 import { DEPLOYMENT_BUGS } from './deployments.ts';
+import { INVARIANT_BUGS } from './invariants.ts';
 import { PATCHES } from './patches.ts';
 import { SERVING_BUGS } from './serving.ts';
 import { STORAGE_BUGS } from './storage.ts';
@@ -9,6 +10,7 @@ export const BUGS: Bugs = {
   // The loader plants these, so nothing is left to do once the server is loaded.
   ...Object.fromEntries(Object.keys(PATCHES).map((name) => [name, {}])),
   ...SERVING_BUGS,
+  ...INVARIANT_BUGS,
   ...DEPLOYMENT_BUGS,
   ...STORAGE_BUGS,
 };

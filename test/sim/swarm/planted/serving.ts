@@ -126,7 +126,7 @@ export const SERVING_BUGS: Bugs = {
     method: [Ledger, 'inquire', () => false],
     caught: [inScenario({ ...BANK, steps: times(8, 'crash') }), /^history: Bank/],
   },
-  'uneven-cut-in-standby': unevenCut('standby', 3),
+  'uneven-cut-in-standby': unevenCut('standby', 7),
   'uneven-cut-in-archive': unevenCut('archive', 1),
   'locks-keep-nothing-out': {
     method: [Ledger, 'conflict', () => undefined],

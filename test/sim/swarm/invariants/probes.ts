@@ -1,0 +1,126 @@
+/**
+ * Tells the checks of this folder what the servers do, at the moment at which they do it. The probes only
+ * listen: a run takes the same course without them.
+ */
+import { type Keyspace, PROGRAMS_INDEX } from '../../../../src/keyspace/keyspace.ts';
+import type { KeyObserver } from '../../../../src/keyspace/observer.ts';
+import type { Replica } from '../../../../src/replica/replica.ts';
+import { isError } from '../../../../src/resp/reply.ts';
+import type { Server } from '../../../../src/server/server.ts';
+import { THIS_BUILD } from '../../builds.ts';
+import type { Group, Node } from '../fleet.ts';
+import type { Run } from '../run.ts';
+import { Consensus } from './consensus.ts';
+import { entryAt } from './durable-log.ts';
+import { type Arrival, arrivalOf, checkRead } from './reads.ts';
+import { type Change, isBackground, Transactions } from './transactions.ts';
+
+/** Calls `listener` with the arguments of each call of a method, before the method runs. */
+function before(owner: object, name: string, listener: (...args: never[]) => void): void {
+  const method = owner[name].bind(owner);
+  owner[name] = (...args: never[]) => {
+    listener(...args);
+    return method(...args);
+  };
+}
+
+export class Probes {
+  readonly #run: Run;
+  readonly #transactions: Transactions;
+  readonly #groups: Map<Group, Consensus> = new Map();
+  readonly #probed: WeakSet<Replica | Server> = new WeakSet();
+  /** A server of an earlier release has run. It has no probes, so what the others do cannot be judged. */
+  #isBlind = false;
+
+  constructor(run: Run) {
+    this.#run = run;
+    this.#transactions = new Transactions(run);
+  }
+
+  /** Begins to watch a member, unless it is watched already. */
+  attach(node: Node, replica: Replica, group: Group): void {
+    this.#isBlind ||= node.build !== THIS_BUILD;
+    if (this.#isBlind || this.#probed.has(replica)) return;
+    this.#probed.add(replica);
+    if (!this.#groups.has(group)) this.#groups.set(group, new Consensus(this.#run));
+    const consensus = this.#groups.get(group);
+    consensus.started(node, replica);
+    before(replica.raft, 'takeEffects', () => consensus.turned(replica));
+    before(replica.peers, 'send', (message) => consensus.sends(replica, message));
+    if (replica.isWitness) return;
+    before(replica.readIndexes, 'requested', (from) => consensus.askedForIndex(replica, from));
+    this.#watchEntries(replica, group, consensus);
+    this.#watchReads(node);
+  }
+
+  /** All members of the group have gone back to older files, which voids what they have promised. */
+  forget(group: Group): void {
+    this.#groups.delete(group);
+    this.#transactions.forget(group);
+  }
+
+  #watchEntries(replica: Replica, group: Group, consensus: Consensus): void {
+    const { store, keyspace } = replica;
+    let changes: Change[] = [];
+    onChange(keyspace, (db, key, how) => {
+      if (db !== PROGRAMS_INDEX) changes.push({ db, key, how });
+    });
+    const visit = store.visit.bind(store);
+    store.visit = (first, last, visitor, isOver) => {
+      const watched = (index: number, bytes: Buffer, start: number, end: number): void => {
+        const [{ applied }, { dirty }] = [replica, keyspace];
+        changes = [];
+        visitor(index, bytes, start, end);
+        if (replica.applied === applied) return;
+        if (!consensus.applies(replica, entryAt(bytes, start))) return;
+        // An entry may try commands and roll them back. That restores the count, which leaves out expiry.
+        if (keyspace.dirty === dirty) changes = changes.filter(({ how }) => isBackground(how));
+        const entry = { index, changes, text: () => bytes.latin1Slice(start, end) };
+        this.#transactions.applied(group, keyspace, entry);
+        for (const read of this.#run.entryReaders) read(this.#run, entry);
+      };
+      return visit(first, last, watched, isOver);
+    };
+  }
+
+  #watchReads(node: Node): void {
+    const { server } = node;
+    if (this.#probed.has(server)) return;
+    this.#probed.add(server);
+    const { reads } = server;
+    const consensus = (): Consensus => this.#groups.get(node.group);
+    const arrive = (session): Arrival => arrivalOf(this.#run, consensus(), node, session);
+    const check = (arrival: Arrival, { command, slot = -1, isFollowerRead = false }): void => {
+      const read = { ...arrival, node, command: command.name, slot, usesReadIndex: isFollowerRead };
+      checkRead(this.#run, consensus(), this.#transactions, read);
+    };
+    const arrivals = new WeakMap<object, Arrival>();
+    for (const name of ['prepare', 'prepareOnFollower', 'prepareStale'])
+      before(reads, name, (pending) => arrivals.set(pending, arrive(pending.session)));
+    before(reads, 'runStale', (command, _request, session) => {
+      if (session.readOnly) check(arrive(session), { command });
+    });
+    const run = reads.run.bind(reads);
+    reads.run = (pending, asView) => {
+      const reply = run(pending, asView);
+      const arrival = arrivals.get(pending);
+      if (arrival !== undefined && !isError(reply)) check(arrival, pending);
+      return reply;
+    };
+  }
+}
+
+/** Listens beside the server's own observer, which it may set at any time. */
+function onChange(keyspace: Keyspace, changed: KeyObserver['changed']): void {
+  const plain = Object.getPrototypeOf(keyspace);
+  let own = keyspace.observer;
+  const both: KeyObserver = {
+    changed(db, key, how) {
+      changed(db, key, how);
+      own?.changed(db, key, how);
+    },
+    replaced: (db) => own?.replaced(db),
+  };
+  Reflect.set(plain, 'observer', both, keyspace);
+  Object.defineProperty(keyspace, 'observer', { get: () => own, set: (value) => (own = value) });
+}

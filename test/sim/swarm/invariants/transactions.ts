@@ -1,0 +1,173 @@
+/** The rules of src/slots/commit/SPEC.md, checked over the logs of all groups as they are applied. */
+import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
+import type { KeyChange } from '../../../../src/keyspace/observer.ts';
+import type { Lock } from '../../../../src/slots/commit/ledger.ts';
+import type { Group } from '../fleet.ts';
+import type { Run } from '../run.ts';
+
+export interface Change {
+  readonly db: number;
+  readonly key: string;
+  readonly how: KeyChange;
+}
+
+/** One applied entry. */
+export interface Applied {
+  readonly index: number;
+  /** Its bytes, in which the id of a transaction and the name of a call can be found. */
+  readonly text: () => string;
+  readonly changes: readonly Change[];
+}
+
+/** A group's ledger after the last entry that any of its members has applied. */
+interface View {
+  readonly index: number;
+  readonly locks: ReadonlyMap<string, Lock>;
+  readonly decisions: ReadonlySet<string>;
+}
+
+interface Decided {
+  readonly writers: readonly string[];
+  readonly at: number;
+}
+
+/** From this feature level on, locks hold back expiry, and shared ones hold back eviction too. */
+const PINNING_LEVEL = 4;
+
+const INQUIRY = /\r\ninquire\r\n\$\d+\r\n(\S+)\r\n$/;
+
+/** Whether the clock or a lack of memory makes this change, and not a command. */
+export const isBackground = (how: KeyChange): boolean => /expired|gone|evicted/.test(how);
+
+const covers = ({ slots }: Lock, slot: number): boolean => slots === 'all' || slots.includes(slot);
+
+function overlap(a: Lock, b: Lock): boolean {
+  if (a.slots !== 'all') return a.slots.some((slot) => covers(b, slot));
+  return b.slots === 'all' || b.slots.length > 0;
+}
+
+export class Transactions {
+  readonly #run: Run;
+  readonly #views: Map<Group, View> = new Map();
+  /** The transactions that their homes have committed. */
+  readonly #decided: Map<string, Decided> = new Map();
+  readonly #mustAbort: Set<string> = new Set();
+
+  constructor(run: Run) {
+    this.#run = run;
+  }
+
+  /** A transaction that was committed before `time`, and whose write to the slot this dataset still lacks. */
+  unapplied({ crossGroup, slots }: Keyspace, slot: number, time: number): string | undefined {
+    return [...crossGroup.ledger.locks.values()].find((lock) => {
+      const decided = this.#decided.get(lock.id);
+      const isWriter = !lock.isShared && decided?.writers.includes(slots?.state.self);
+      return isWriter && decided.at < time && covers(lock, slot);
+    })?.id;
+  }
+
+  forget(group: Group): void {
+    this.#views.delete(group);
+  }
+
+  /** Called when the first member of the group has applied an entry. */
+  applied(group: Group, keyspace: Keyspace, entry: Applied): void {
+    const before = this.#views.get(group);
+    const { locks, decisions } = keyspace.crossGroup.ledger;
+    const view = {
+      index: entry.index,
+      locks: new Map(locks),
+      decisions: new Set(decisions.keys()),
+    };
+    this.#views.set(group, view);
+    if (before?.index !== entry.index - 1) return;
+    for (const lock of before.locks.values()) this.#checkHeld(group, keyspace, lock, entry);
+    for (const lock of locks.values())
+      if (lock.index === entry.index) this.#checkExclusive(group, lock, view);
+    // With a group's data, its decisions or its promises are lost, and the operator has accepted that.
+    if (this.#run.fleet.hasLostData) return;
+    for (const { id, writers } of decisions.values())
+      if (!before.decisions.has(id) && !writers.includes(group.id))
+        this.#decide(group, id, writers);
+    for (const lock of before.locks.values())
+      if (!locks.has(lock.id)) this.#checkOutcome(group, lock, entry);
+    this.#checkInquiry(group, keyspace, entry);
+    for (const id of before.decisions) if (!decisions.has(id)) this.#checkForgotten(group, id);
+  }
+
+  /** A locked slot neither changes nor moves, except by its transaction. */
+  #checkHeld(group: Group, keyspace: Keyspace, lock: Lock, { text, changes }: Applied): void {
+    const { slots, level, crossGroup } = keyspace;
+    const isPinned = level >= PINNING_LEVEL;
+    const counts = (how: KeyChange): boolean => {
+      if (how === 'evicted') return isPinned || !lock.isShared;
+      // A shared lock holds back only the deadlines of the keys that it has read.
+      return isBackground(how) ? isPinned && !lock.isShared : true;
+    };
+    const change = changes.find(({ db, key, how }) => {
+      const slot = slots?.slotOf(db, key);
+      return slots?.serves(slot) && covers(lock, slot) && counts(how);
+    });
+    if (change !== undefined && !text().includes(lock.id)) {
+      // A standby locks a group to ask whom it follows. One that follows another server goes on meanwhile.
+      if (keyspace.isFollowing) this.#mustAbort.add(lock.id);
+      else this.#fail(group, `has ${change.how} ${change.key} under the lock of ${lock.id}`);
+    }
+    if (lock.slots === 'all' || !crossGroup.ledger.locks.has(lock.id)) return;
+    const gone = lock.slots.find((slot) => slots?.serves(slot) === false);
+    if (gone !== undefined)
+      this.#fail(group, `has given up slot ${gone}, which ${lock.id} has locked`);
+  }
+
+  #checkExclusive(group: Group, lock: Lock, { locks }: View): void {
+    const other = [...locks.values()].find(
+      (one) => one !== lock && !(one.isShared && lock.isShared) && overlap(one, lock),
+    );
+    if (other !== undefined) this.#fail(group, `locks a slot for both ${other.id} and ${lock.id}`);
+  }
+
+  /** A writer without its lock has aborted, or was never asked. */
+  #decide(home: Group, id: string, writers: readonly string[]): void {
+    this.#decided.set(id, { writers, at: this.#run.now });
+    if (this.#mustAbort.has(id)) this.#fail(home, `commits ${id}, whose locked keys have changed`);
+    const absent = writers.find((writer) => !this.#holds(writer, id));
+    if (absent !== undefined)
+      this.#fail(home, `commits ${id}, which group ${absent} has not locked`);
+  }
+
+  #checkOutcome(group: Group, { id, home, isShared }: Lock, { text }: Applied): void {
+    if (home === group.id || isShared) return;
+    const commits = /\r\n(commit|recover)\r\n/.test(text().slice(0, text().indexOf(id)));
+    const isWriter = this.#decided.get(id)?.writers.includes(group.id) === true;
+    if (commits && !isWriter) this.#fail(group, `commits ${id}, which its home has not`);
+    if (!commits && isWriter) this.#fail(group, `aborts ${id}, which its home has committed`);
+  }
+
+  /** A home that has no decision tells the group that asks to abort, so a late `decide` must fail. */
+  #checkInquiry(home: Group, { crossGroup: { ledger } }: Keyspace, { index, text }: Applied): void {
+    const [, id] = this.#hasLocks ? (INQUIRY.exec(text()) ?? []) : [];
+    if (id === undefined || ledger.decisions.has(id)) return;
+    if (ledger.mayDecide(id, { slots: [], isShared: true }, index - 1) !== 'fenced')
+      this.#fail(home, `may still commit ${id}, after it has said that it has not`);
+  }
+
+  /** Afterwards the home would tell a writer that asks to abort. */
+  #checkForgotten(home: Group, id: string): void {
+    const waiting = this.#decided.get(id)?.writers.find((writer) => this.#holds(writer, id));
+    if (waiting !== undefined)
+      this.#fail(home, `forgets the commit of ${id}, which group ${waiting} has yet to apply`);
+  }
+
+  get #hasLocks(): boolean {
+    return [...this.#views.values()].some(({ locks }) => locks.size > 0);
+  }
+
+  #holds(writer: string, id: string): boolean {
+    const group = this.#run.fleet.groups.find((one) => one.id === writer);
+    return this.#views.get(group)?.locks.has(id) === true;
+  }
+
+  #fail(group: Group, text: string): void {
+    this.#run.fail('invariant', `group ${group.name} ${text}`);
+  }
+}

@@ -1,0 +1,102 @@
+/** Bugs that the invariants must catch at once, without the rare faults that would show them to a client. */
+import { Raft } from '../../../../src/raft/raft.ts';
+import { RaftState } from '../../../../src/raft/state.ts';
+import { LogStore } from '../../../../src/replica/log-store.ts';
+import { ReadIndexes } from '../../../../src/replica/reads/read-indexes.ts';
+import { Ledger } from '../../../../src/slots/commit/ledger.ts';
+import { LockTable } from '../../../../src/slots/commit/lock-table.ts';
+import type { Outline } from '../outline.ts';
+import { type Bug, type Bugs, inScenario } from './bug.ts';
+
+const BANK = {
+  clients: ['cross-bank', 'journals'],
+  groups: [1, 1, 1],
+  settings: { 'raft.standalone-port': '6400' },
+};
+const AIMED = { ...BANK, steps: new Array(6).fill('aim-at-transaction') };
+
+function caught(outline: Outline, text: string): Bug['caught'] {
+  return [inScenario(outline, { hasProbes: true }), new RegExp(`^invariant: .*${text}`)];
+}
+
+export const INVARIANT_BUGS: Bugs = {
+  'acknowledged-before-sync': {
+    method: [
+      LogStore,
+      'persist',
+      (original, step, done) => {
+        const isEarly = step.batch !== null;
+        original(step, isEarly ? () => {} : done);
+        if (isEarly) done(null);
+      },
+    ],
+    caught: caught({}, 'before .*is durable'),
+  },
+  'vote-before-sync': {
+    method: [
+      RaftState,
+      'sendWhenHardStateDurable',
+      function (_, message) {
+        this.send(message);
+      },
+    ],
+    caught: caught({ steps: ['transfer'] }, 'before term \\d+ is durable'),
+  },
+  'leader-commits-alone': {
+    method: [
+      Raft,
+      'step',
+      function (original, message) {
+        const isAcknowledgement = message.kind === 'append-response' && message.success;
+        original(isAcknowledgement ? { ...message, match: this.durable } : message);
+      },
+    ],
+    caught: caught({ steps: ['lag'] }, '(no majority has on disk|which it lacks)'),
+  },
+  'endless-lease': {
+    method: [
+      Raft,
+      'holdsLease',
+      function () {
+        return this.role === 'leader';
+      },
+    ],
+    caught: caught(
+      { settings: { 'raft.quorum-reads': 'lease' } },
+      'longer than any follower promises',
+    ),
+  },
+  'no-barrier': {
+    method: [Raft, 'readIndex', () => 0],
+    caught: caught({ clients: ['readers'], groups: [5] }, 'reads without a quorum'),
+  },
+  'old-read-index': {
+    method: [ReadIndexes, 'request', () => 0],
+    caught: caught(
+      { clients: ['readers'], settings: { 'raft.follower-reads': 'yes' } },
+      'reads without a read index',
+    ),
+  },
+  'locks-shared-by-writers': {
+    method: [LockTable, 'conflict', () => undefined],
+    caught: caught(
+      BANK,
+      '(locks a slot for both|under the lock|without the committed transaction)',
+    ),
+  },
+  'no-fence': {
+    method: [Ledger, 'fence', () => {}],
+    caught: caught(AIMED, 'may still commit'),
+  },
+  'decision-denied': {
+    method: [
+      Ledger,
+      'inquire',
+      function (_, id, index) {
+        this.fence(id, index);
+        return false;
+      },
+    ],
+    caught: caught(AIMED, 'which its home has committed'),
+  },
+};
