@@ -39,6 +39,7 @@ import { crossVisitors } from './clients/cross-group/visitors.ts';
 import { DOCUMENTS } from './clients/documents.ts';
 import { crossFamilies, families } from './clients/families.ts';
 import { flood } from './clients/flood.ts';
+import { journals } from './clients/journals.ts';
 import { local } from './clients/local.ts';
 import { locks } from './clients/locks.ts';
 import { crossModelled, modelled } from './clients/modelled.ts';
@@ -52,6 +53,7 @@ import { archive, COPIES, standby } from './copies/features.ts';
 import { sentinelFailover } from './copies/sentinel.ts';
 import { DEPLOYMENTS } from './deployments/features.ts';
 import { readdress } from './faults/addresses.ts';
+import { AIMED_FAULTS, inMove, inTransaction } from './faults/aimed.ts';
 import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
 import { clone } from './faults/clones.ts';
 import { damage, damageAll } from './faults/damage.ts';
@@ -75,7 +77,7 @@ import { rollback } from './faults/rollback.ts';
 import { skippedEntries } from './faults/skipped-entries.ts';
 import { SLOW_MINORITIES } from './faults/slow-minority.ts';
 import { smallVolumes } from './faults/volumes.ts';
-import type { Feature } from './feature.ts';
+import type { Feature, Shape } from './feature.ts';
 import { SETTINGS as GENERAL_SETTINGS } from './settings.ts';
 
 export const SETTINGS = [...GENERAL_SETTINGS, ...DEPLOYMENTS.settings, ADVANCE_SETTING];
@@ -98,7 +100,7 @@ const CROSS_GROUP: readonly Feature[] = [
 ];
 
 export const CLIENTS: readonly Feature[] = [
-  ...[pipelines, readers, sweep, transactions, watchers],
+  ...[pipelines, journals, readers, sweep, transactions, watchers],
   ...[locks, ...QUEUES, families, modelled, scripts, local, flood, replicas],
   ...[standaloneKeys, standaloneCache, standaloneSettings, keyBrowser],
   ...CROSS_GROUP,
@@ -121,6 +123,7 @@ export const ACTIONS: readonly Feature[] = [
 
 export const FAULTS: readonly Feature[] = [
   ...SLOW_MINORITIES,
+  ...AIMED_FAULTS,
   ...[crash, absence, deadMinority, powerCut, relay, pause, stall, hungGroup, busy],
   ...[partition, isolation, cut, lag, reset, awayAndBack],
   ...[damage, damageAll, rollback, skippedEntries],
@@ -132,6 +135,14 @@ export const FAULTS: readonly Feature[] = [
 
 /** Features that work on the same state. Most seeds favour one of these sets. */
 export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
+  consensus: [
+    ...[journals, readers, transactions, ...AIMED_FAULTS, transfer, snapshot],
+    ...[crash, pause, stall, relay, partition, cut, reset, lag, slowDisk, suspend],
+  ],
+  commit: [
+    ...[journals, crossBank, crossPipelines, crossTokens, crossLeases],
+    ...[inTransaction, inMove, move, crash, pause, partition, reset, slowDisk],
+  ],
   repair: [flood, sweep, snapshot, crash, powerCut, relay, partition, damage, damageAll, rollback],
   storage: [
     flood,
@@ -149,11 +160,12 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
     ...DOCUMENTS,
     ...[transactions, readers, sweep, locks, families, modelled, standaloneKeys, standaloneCache],
     ...[move, addGroup, balance, cancel, unshard, crash, pause, lag, reset, partition, lostGroup],
+    inMove,
   ],
   crossGroup: [
     ...CROSS_GROUP,
     ...[replicas, standby, archive, move, addGroup, removeGroup, placementRule, backup, raiseLevel],
-    ...[crash, pause, hungGroup, fullMemory, slowDisk, lag, reset, partition],
+    ...[crash, pause, hungGroup, fullMemory, slowDisk, lag, reset, partition, inTransaction],
   ],
   migration: [
     readers,
@@ -183,6 +195,13 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
     ],
     ...[lag, lostDisk, reusedAddress, lostGroup, readdress, clone, rollback],
   ],
+};
+
+/** A seed with one of these themes gets a shape in which the theme's features have work. */
+export const SHAPE_OF_THEME: Readonly<Record<string, (shape: Shape) => boolean>> = {
+  consensus: ({ groups }) => groups.some((size) => size > 2),
+  commit: ({ groups }) => groups.length > 1,
+  crossGroup: ({ groups }) => groups.length > 1,
 };
 
 export const FEATURES: readonly Feature[] = [

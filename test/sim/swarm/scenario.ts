@@ -2,7 +2,15 @@ import { Prng } from '../../../src/base/prng.ts';
 import { suitsSharding } from './clients/orchestrator.ts';
 import { COPIES } from './copies/features.ts';
 import type { Draft, Feature, Scenario, Shape, Step } from './feature.ts';
-import { ACTIONS, CLIENTS, FAULTS, featureNamed, SETTINGS, THEMES } from './features.ts';
+import {
+  ACTIONS,
+  CLIENTS,
+  FAULTS,
+  featureNamed,
+  SETTINGS,
+  SHAPE_OF_THEME,
+  THEMES,
+} from './features.ts';
 import { drawLimits } from './limits.ts';
 import { anyScale, between, pick, shuffled } from './random.ts';
 
@@ -53,10 +61,11 @@ export interface Focus {
  */
 export function drawScenario(seed: number, focus: Focus = {}): Scenario {
   const random = new Prng(0x5a, seed);
-  const base = pick(random, SHAPES);
+  const themeName = random.chance(THEMED) ? pick(random, Object.keys(THEMES)) : null;
+  const base = pick(random, SHAPES.filter(SHAPE_OF_THEME[themeName] ?? (() => true)));
   const hasGap = base.groups.length > 1 && base.peers === undefined && random.chance(0.15);
   const shape: Shape = focus.shape ?? (hasGap ? { ...base, gap: true } : base);
-  const theme = random.chance(THEMED) ? pick(random, Object.values(THEMES)) : null;
+  const theme = THEMES[themeName] ?? null;
   const some = (all: readonly Feature[], share: number): Feature[] =>
     all.filter((feature) => {
       const { name, chance } = feature;

@@ -102,7 +102,11 @@ export const SETTINGS: readonly Setting[] = [
   },
   {
     chance: ({ features }) =>
-      features.some((name) => /^(standalone-|cross-|standby$|archive$)/.test(name)) ? 1 : 0.2,
+      features.some((name) =>
+        /^(standalone-|cross-|aim-at-transaction$|standby$|archive$)/.test(name),
+      )
+        ? 1
+        : 0.2,
     draw: (random) => ({ 'raft.standalone-port': pick(random, ['6379', '6400', '6400']) }),
   },
   {

@@ -7,6 +7,32 @@ import { between, pick, shuffled } from '../random.ts';
 import type { Run } from '../run.ts';
 import { anyNode, awaitGroupOf, duration } from './targets.ts';
 
+/** Milliseconds from which a sync counts as hanging. */
+const HANGS = 4000;
+
+/** For `milliseconds`, each of the node's syncs takes `sync` ms. */
+export async function slowSyncs(
+  run: Run,
+  node: Node,
+  sync: number,
+  milliseconds: number,
+): Promise<void> {
+  run.say(`syncs of ${node.name} take ${sync}`);
+  node.machine.disk.slowSyncs(sync);
+  const { conditions, availability } = run;
+  const ends = [
+    conditions.begin('slow-disk'),
+    sync >= HANGS ? availability.impairDisk(node) : availability.slowDown([node]),
+  ];
+  await run.hold(milliseconds);
+  node.machine.disk.slowSyncs(0);
+  await run.sleep(sync);
+  // A turn that has begun may wait for several syncs in a row, and then start one in the background.
+  while (node.machine.standsStillFor > sync || run.now < node.machine.disk.slowUntil)
+    await run.sleep(10);
+  for (const end of ends) end();
+}
+
 /** Syncs are slow, or hang. */
 export const slowDisk: Feature = {
   name: 'slow-disk',
@@ -14,22 +40,8 @@ export const slowDisk: Feature = {
   async run(run, random) {
     const node = anyNode(run, random);
     if (node === undefined) return false;
-    const hangs = random.chance(0.5);
-    const sync = hangs ? 4000 + random.below(4000) : 5 + random.below(300);
-    run.say(`syncs of ${node.name} take ${sync}`);
-    node.machine.disk.slowSyncs(sync);
-    const { conditions, availability } = run;
-    const ends = [
-      conditions.begin('slow-disk'),
-      hangs ? availability.impair([node]) : availability.slowDown([node]),
-    ];
-    await run.hold(3000);
-    node.machine.disk.slowSyncs(0);
-    await run.sleep(sync);
-    // A turn that has begun may wait for several syncs in a row, and then start one in the background.
-    while (node.machine.standsStillFor > sync || run.now < node.machine.disk.slowUntil)
-      await run.sleep(10);
-    for (const end of ends) end();
+    const sync = random.chance(0.5) ? HANGS + random.below(4000) : 5 + random.below(300);
+    await slowSyncs(run, node, sync, 3000);
   },
 };
 

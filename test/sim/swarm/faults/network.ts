@@ -14,23 +14,29 @@ import {
   moment,
 } from './targets.ts';
 
-/** Nothing gets from one side to the other for a while. Clients still reach every node. */
+/**
+ * Nothing gets from one side to the other, for some milliseconds or until a wait ends. Clients still reach
+ * every node.
+ */
 export async function separate(
   run: Run,
   side: readonly Node[],
-  milliseconds: number,
+  length: number | (() => Promise<unknown>),
   { others = run.fleet.nodes, isOneWay = false } = {},
 ): Promise<boolean> {
   const { network } = run.simulation;
   const rest = others.filter((node) => !side.includes(node));
   const pairs = side.flatMap((a) => rest.map((b) => [a.name, b.name] as const));
   if (pairs.length === 0) return false;
-  run.say(`cut for ${milliseconds}${isOneWay ? ', one way' : ''}: ${pairs.join(' ')}`);
+  const isTimed = typeof length === 'number';
+  run.say(
+    `cut${isTimed ? ` for ${length}` : ''}${isOneWay ? ', one way' : ''}: ${pairs.join(' ')}`,
+  );
   for (const [a, b] of pairs) {
     network.cut(a, b);
     if (!isOneWay) network.cut(b, a);
   }
-  await run.conditions.during('outage', () => run.hold(milliseconds));
+  await run.conditions.during('outage', isTimed ? () => run.hold(length) : length);
   for (const [a, b] of pairs) network.heal(a, b);
   return true;
 }
@@ -93,6 +99,23 @@ export const cut: Feature = {
 };
 
 /** Connections are reset, or a firewall forgets them. */
+export function disconnect(
+  run: Run,
+  node: Node,
+  others: readonly Node[],
+  how: 'both' | 'half-open' | 'swallow',
+): void {
+  const { network } = run.simulation;
+  run.say(`${how}: connections of ${node.name} with ${others.map(({ name }) => name)}`);
+  for (const other of others) {
+    const { name } = other;
+    run.availability.disconnect(node, other);
+    if (how === 'swallow') network.swallowConnections(node.name, name);
+    else network.breakConnections(node.name, name, how);
+  }
+  run.conditions.mark('outage');
+}
+
 export const reset: Feature = {
   name: 'reset',
   fits: hasSeveralNodes,
@@ -100,19 +123,11 @@ export const reset: Feature = {
   weight: 2,
   async run(run, random) {
     await moment(run, random);
-    const { network } = run.simulation;
     const node = anyNode(run, random);
     const how = pick(random, ['both', 'both', 'half-open', 'swallow'] as const);
     const others = run.fleet.nodes.filter((other) => other !== node && random.chance(0.7));
     if (node === undefined || others.length === 0) return false;
-    run.say(`${how}: connections of ${node.name} with ${others.map(({ name }) => name)}`);
-    for (const other of others) {
-      const { name } = other;
-      run.availability.disconnect(node, other);
-      if (how === 'swallow') network.swallowConnections(node.name, name);
-      else network.breakConnections(node.name, name, how);
-    }
-    run.conditions.mark('outage');
+    disconnect(run, node, others, how);
   },
 };
 

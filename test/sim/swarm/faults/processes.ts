@@ -6,7 +6,7 @@ import type { Run } from '../run.ts';
 import { anyNode, awaitGroupOf, duration, hasSpareCopy, holdOrGiveWay, moment } from './targets.ts';
 
 /** The death of a minority excuses errors for a moment, not for as long as it lasts. */
-async function keepDown(
+export async function keepDown(
   run: Run,
   random: Prng,
   nodes: readonly Node[],
@@ -23,6 +23,12 @@ async function keepDown(
     if (node.machine.lives === lives[i] && !node.isRetired) node.restart();
   run.conditions.mark('outage');
   return running.length > 0;
+}
+
+export function keepPaused(run: Run, nodes: readonly Node[], milliseconds: number): Promise<void> {
+  run.say(`pause ${nodes.map(({ name }) => name)} for ${milliseconds}`);
+  for (const { machine } of nodes) machine.pause(milliseconds);
+  return run.conditions.during('outage', () => run.sleep(milliseconds));
 }
 
 export const crash: Feature = {
@@ -86,10 +92,7 @@ export const pause: Feature = {
     await moment(run, random);
     const node = anyNode(run, random);
     if (node === undefined) return false;
-    const milliseconds = Math.min(duration(random), 7000);
-    run.say(`pause ${node.name} for ${milliseconds}`);
-    node.machine.pause(milliseconds);
-    await run.conditions.during('outage', () => run.sleep(milliseconds));
+    await keepPaused(run, [node], Math.min(duration(random), 7000));
   },
 };
 
@@ -102,10 +105,7 @@ export const stall: Feature = {
     const group = await awaitGroupOf(run, random, 2);
     if (group === undefined) return false;
     const followers = group.nodes.filter(({ leads, machine }) => !leads && machine.running);
-    const milliseconds = 100 + random.below(1500);
-    run.say(`pause ${followers.map(({ name }) => name)} for ${milliseconds}`);
-    for (const { machine } of followers) machine.pause(milliseconds);
-    await run.conditions.during('outage', () => run.sleep(milliseconds));
+    await keepPaused(run, followers, 100 + random.below(1500));
   },
 };
 
@@ -120,10 +120,7 @@ export const hungGroup: Feature = {
     if (group === undefined) return false;
     // Sometimes after the burst of commands that a step begins with, so that none is under way.
     await run.sleep(pick(random, [0, 400]));
-    const milliseconds = 8000 + random.below(4000);
-    run.say(`pause ${group.nodes.map(({ name }) => name)} for ${milliseconds}`);
-    for (const { machine } of group.nodes) machine.pause(milliseconds);
-    await run.conditions.during('outage', () => run.sleep(milliseconds));
+    await keepPaused(run, group.nodes, 8000 + random.below(4000));
   },
 };
 

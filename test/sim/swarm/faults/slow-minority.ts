@@ -44,8 +44,11 @@ function slowMinority(
       if (node === undefined) return false;
       const value = anyScale(random, least, most);
       run.say(`${name} of ${node.name}: ${value}`);
-      const ends = [run.availability.impair([node])];
-      if (name === 'minority-disk') ends.push(run.conditions.begin('slow-disk'));
+      const { availability, conditions } = run;
+      const ends =
+        name === 'minority-disk'
+          ? [availability.impairDisk(node), conditions.begin('slow-disk')]
+          : [availability.impair([node])];
       slow(node, value, run);
       run.tasks.spawn(() => load(run, random, node));
       await run.hold(DURATION);
