@@ -71,10 +71,11 @@ function directoryOf(host: GroupsHost, store: SlotStore): Directory {
 
 function policyFor(
   host: GroupsHost,
-  { store, calls, links, hints, sessions, crossGroup }: Groups,
+  { store, calls, links, hints, locks, sessions, crossGroup }: Groups,
 ): ForwardingPolicy {
   const allGroups = allGroupsDestination({ host, store, sessions }, calls);
-  return new ForwardingPolicy(host, { store, links, hints, allGroups, coordinator: crossGroup });
+  const parts = { store, links, hints, locks, allGroups, coordinator: crossGroup };
+  return new ForwardingPolicy(host, parts);
 }
 
 /** This node's part in a cluster of several Raft groups. */

@@ -42,3 +42,22 @@ t.test('a transaction that is repeated takes its locks behind those that wait', 
   t.equal(connect(coordinator).call('MSET', 'c', 3, 'd', 3), 'OK');
   t.ok(s.simulation.now - start < 6 * LAG, `it took ${s.simulation.now - start} ms`);
 });
+
+t.test('a proxied write waits for a lock when its own node becomes the leader', async (t) => {
+  const { s, connect, ledger, until } = threeGroups(1, [3, 1, 1], ['--raft.follower-proxy', 'yes']);
+  const old = s.leader(0);
+  const followers = s.groups[0].nodes.filter((node) => node !== old);
+  // Such a client is proxied to its group's leader, and not by the slot map.
+  const clients = followers.map((node) => connect(node, node.address.port));
+  for (const client of clients) client.call('READONLY');
+  connect(s.leader(1)).send('MSET', 'b', 1, 'c', 1);
+  until(() => ledger(0).locks.size > 0);
+  s.leader(1).machine.pause(2500);
+  for (const client of clients) client.send('INCR', 'b');
+  s.pass(10);
+  old.crash('kill');
+  t.match(
+    clients.map((client) => String(client.next())),
+    [/^\d$/, /^\d$/],
+  );
+});

@@ -14,6 +14,7 @@ import type { SlotRouting } from '../../proxy/client.ts';
 import type { Destination, ProxiedCommand } from '../../proxy/client-queue.ts';
 import { resumedAt } from '../../proxy/resending.ts';
 import type { PendingReply, Session } from '../../session/session.ts';
+import type { LockQueue } from '../cross-group/lock-queue.ts';
 import type { GroupsHost } from '../host.ts';
 import { policyOf } from '../keyspace/merging.ts';
 import type { SlotStore } from '../slot-store.ts';
@@ -31,6 +32,7 @@ interface PolicyParts {
   readonly store: SlotStore;
   readonly links: GroupLinks;
   readonly hints: RouteHints;
+  readonly locks: Pick<LockQueue, 'concerns'>;
   /** Runs the commands that are not confined to one slot. */
   readonly coordinator: Destination & {
     serves(session: Session, command: Command): boolean;
@@ -99,7 +101,15 @@ export class ForwardingPolicy implements SlotRouting {
       this.#findSlot(pending, body, view);
     if (pending.slot === SEVERAL_SLOTS) return this.#isCoordinated(pending, body);
     if (pending.slot === NO_SLOT) return this.#isForAllGroups(pending);
-    return wasRefused || this.proxiesSlot(pending.session, pending.slot);
+    return (
+      wasRefused || this.proxiesSlot(pending.session, pending.slot) || this.#mayMeetLock(pending)
+    );
+  }
+
+  /** A command that a new leader runs in place cannot wait for a lock. One that it sends to itself can. */
+  #mayMeetLock({ command }: PendingReply): boolean {
+    const { replica } = this.#host.node;
+    return replica?.isLeader === true && this.#parts.locks.concerns(replica, command);
   }
 
   destinationOf(command: ProxiedCommand): Destination | ErrorReply | null {
