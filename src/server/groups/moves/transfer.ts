@@ -231,7 +231,7 @@ export class Transfer {
     this.#inFlight += weight;
     this.#call(message, keys.bytes, (reply) => {
       this.#inFlight -= weight;
-      this.#answered(explained(reply, level), size);
+      this.#answered(explained(reply, level, replica.keyspace.level), size);
     });
   }
 
@@ -369,10 +369,17 @@ function timeIn(reply: Reply): number | null {
   return ahead === null ? null : Number(ahead[1]);
 }
 
-/** To a target at a lower feature level, a piece with a type of `level` is malformed. */
-function explained(reply: Reply, level: FeatureLevel): Reply {
-  if (level <= SECOND_LEVEL || !isError(reply) || reply.text !== MALFORMED.text) return reply;
+/**
+ * To a target at a lower feature level, a piece is malformed if it has a type of `typeLevel`. So is one with
+ * something that a later level has added to an old type, such as the producers of a stream.
+ */
+function explained(reply: Reply, typeLevel: FeatureLevel, ownLevel: FeatureLevel): Reply {
+  if (ownLevel <= SECOND_LEVEL || !isError(reply) || reply.text !== MALFORMED.text) return reply;
+  const key =
+    typeLevel > SECOND_LEVEL
+      ? `whose type needs feature level ${typeLevel}`
+      : `that was written at feature level ${ownLevel}`;
   return new ErrorReply(
-    `ERR it cannot store a key whose type needs feature level ${level}. Upgrade its nodes, and check raft.max-feature-level`,
+    `ERR it cannot store a key ${key}. Upgrade its nodes, and check raft.max-feature-level`,
   );
 }

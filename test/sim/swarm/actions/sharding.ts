@@ -33,6 +33,9 @@ const isSharded = ({ shape }: Pick<Draft, 'shape'>): boolean => shape.groups.len
 /** Servers with raft.peers would form their group again. */
 const canShrink = (draft: Pick<Draft, 'shape'>): boolean => draft.shape.peers === undefined;
 
+const levelIn = ({ members }: Group): number =>
+  Math.max(0, ...members.map(({ keyspace }) => keyspace.level));
+
 /** Moves some of the slots that hold keys. Returns whether they have moved. */
 async function moveSome(run: Run, random: Prng, source?: Group, target?: Group): Promise<boolean> {
   const leader = source?.leader;
@@ -47,6 +50,7 @@ async function moveSome(run: Run, random: Prng, source?: Group, target?: Group):
   );
   if (error === '') run.count('slots moved', slots.length);
   if (error.includes('was cancelled')) run.count('moves cancelled');
+  if (/cannot store a key/.test(error) && levelIn(target) < levelIn(source)) return false;
   const excuses = REFUSALS.find(([pattern]) => pattern.test(error))?.[1] ?? null;
   // A move may wait for others, and for a backup.
   if (excuses === null || !isAnswered || run.conditions.held(excuses, start)) return error === '';
