@@ -12,6 +12,7 @@ import type { Group, Node } from '../fleet.ts';
 import type { Run } from '../run.ts';
 import { Consensus } from './consensus.ts';
 import { entryAt } from './durable-log.ts';
+import { Moves } from './moves.ts';
 import { type Arrival, arrivalOf, checkRead } from './reads.ts';
 import { type Change, isBackground, Transactions } from './transactions.ts';
 
@@ -27,6 +28,7 @@ function before(owner: object, name: string, listener: (...args: never[]) => voi
 export class Probes {
   readonly #run: Run;
   readonly #transactions: Transactions;
+  readonly #moves: Moves;
   readonly #groups: Map<Group, Consensus> = new Map();
   readonly #probed: WeakSet<Replica | Server> = new WeakSet();
   /** A server of an earlier release has run. It has no probes, so what the others do cannot be judged. */
@@ -35,6 +37,7 @@ export class Probes {
   constructor(run: Run) {
     this.#run = run;
     this.#transactions = new Transactions(run);
+    this.#moves = new Moves(run);
   }
 
   /** Begins to watch a member, unless it is watched already. */
@@ -72,11 +75,14 @@ export class Probes {
         changes = [];
         visitor(index, bytes, start, end);
         if (replica.applied === applied) return;
-        if (!consensus.applies(replica, entryAt(bytes, start))) return;
+        const isFirst = consensus.applies(replica, entryAt(bytes, start));
+        this.#transactions.compareLedgers(group, keyspace, index);
+        if (!isFirst) return;
         // An entry may try commands and roll them back. That restores the count, which leaves out expiry.
         if (keyspace.dirty === dirty) changes = changes.filter(({ how }) => isBackground(how));
         const entry = { index, changes, text: () => bytes.latin1Slice(start, end) };
         this.#transactions.applied(group, keyspace, entry);
+        this.#moves.applied(group, keyspace);
         for (const read of this.#run.entryReaders) read(this.#run, entry);
       };
       return visit(first, last, watched, isOver);

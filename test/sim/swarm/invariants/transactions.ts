@@ -27,6 +27,7 @@ interface View {
 }
 
 interface Decided {
+  readonly home: Group;
   readonly writers: readonly string[];
   readonly at: number;
 }
@@ -49,6 +50,8 @@ function overlap(a: Lock, b: Lock): boolean {
 export class Transactions {
   readonly #run: Run;
   readonly #views: Map<Group, View> = new Map();
+  /** For each group, how many locks and decisions it had after each entry. */
+  readonly #sizes: Map<Group, Map<number, string>> = new Map();
   /** The transactions that their homes have committed. */
   readonly #decided: Map<string, Decided> = new Map();
   readonly #mustAbort: Set<string> = new Set();
@@ -68,6 +71,17 @@ export class Transactions {
 
   forget(group: Group): void {
     this.#views.delete(group);
+    this.#sizes.delete(group);
+  }
+
+  /** Called when any member has applied an entry. One that has loaded a snapshot must not lack a record. */
+  compareLedgers(group: Group, { crossGroup: { ledger } }: Keyspace, index: number): void {
+    if (!this.#sizes.has(group)) this.#sizes.set(group, new Map());
+    const sizes = this.#sizes.get(group);
+    const own = `${ledger.locks.size} locks and ${ledger.decisions.size} decisions`;
+    if (!sizes.has(index)) sizes.set(index, own);
+    if (sizes.get(index) !== own)
+      this.#fail(group, `has ${own} on a member at entry ${index}, and had ${sizes.get(index)}`);
   }
 
   /** Called when the first member of the group has applied an entry. */
@@ -128,7 +142,7 @@ export class Transactions {
 
   /** A writer without its lock has aborted, or was never asked. */
   #decide(home: Group, id: string, writers: readonly string[]): void {
-    this.#decided.set(id, { writers, at: this.#run.now });
+    this.#decided.set(id, { home, writers, at: this.#run.now });
     if (this.#mustAbort.has(id)) this.#fail(home, `commits ${id}, whose locked keys have changed`);
     const absent = writers.find((writer) => !this.#holds(writer, id));
     if (absent !== undefined)
@@ -151,8 +165,9 @@ export class Transactions {
       this.#fail(home, `may still commit ${id}, after it has said that it has not`);
   }
 
-  /** Afterwards the home would tell a writer that asks to abort. */
+  /** Afterwards the home would tell a writer that asks to abort. A writer's own record is only a receipt. */
   #checkForgotten(home: Group, id: string): void {
+    if (this.#decided.get(id)?.home !== home) return;
     const waiting = this.#decided.get(id)?.writers.find((writer) => this.#holds(writer, id));
     if (waiting !== undefined)
       this.#fail(home, `forgets the commit of ${id}, which group ${waiting} has yet to apply`);
