@@ -40,8 +40,10 @@ const pairOf = (node: Node, other: Node): string => `${node.name} ${other.name}`
  */
 export class Availability {
   readonly #run: Run;
-  /** By the name of a node, and by {@link pathOf}. */
-  readonly #down: Periods;
+  /** By the name of a node, and by {@link pathOf}. They excuse no command that begins after their end. */
+  readonly #outages: Periods;
+  /** Lesser states, which each have an exemption of their own. */
+  readonly #states: Periods;
   readonly #failovers: Periods;
   readonly #impaired: Node[] = [];
   /** Those of them that wait only for their disks. */
@@ -59,7 +61,8 @@ export class Availability {
   constructor(run: Run) {
     const now = (): number => run.now;
     this.#run = run;
-    this.#down = new Periods(now, () => POLL);
+    this.#outages = new Periods(now, () => 0);
+    this.#states = new Periods(now, () => POLL);
     this.#failovers = new Periods(now, () => RECONNECT);
   }
 
@@ -98,7 +101,7 @@ export class Availability {
 
   /** For how many ms of the span its own node was delayed, or a node that one of the groups needed. */
   delayedTime(groups: readonly Group[], { node, start, end }: Span): number {
-    return this.#down.time(
+    return this.#states.time(
       groups.map((group) => `distant ${pathOf(node, group)}`),
       start,
       end,
@@ -107,7 +110,7 @@ export class Availability {
 
   /** For how many ms of the span one of the groups committed as fast as a lowered window lets it. */
   throttledTime(groups: readonly Group[], { start, end }: Span): number {
-    return this.#down.time(
+    return this.#states.time(
       groups.map(({ clusterId }) => `window of ${clusterId}`),
       start,
       end,
@@ -116,12 +119,12 @@ export class Availability {
 
   /** For how many ms of the span its own node got entries as fast as a lowered window lets it. */
   ownThrottledTime({ node, start, end }: Span): number {
-    return this.#down.time([`window to ${node.name}`], start, end);
+    return this.#states.time([`window to ${node.name}`], start, end);
   }
 
   /** For how many ms of the span writes were paused for a full copy that a slow node served. */
   slowCopyTime({ start, end }: Span): number {
-    return this.#down.time(['pause for a slow copy'], start, end);
+    return this.#states.time(['pause for a slow copy'], start, end);
   }
 
   #list(nodes: readonly Node[], list: Node[]): () => void {
@@ -158,50 +161,50 @@ export class Availability {
 
   /** A node can install a small snapshot between two polls. */
   hasLoaded(name: string): void {
-    this.#down.begin(name, this.#run.now - POLL)();
+    this.#outages.begin(name, this.#run.now - POLL)();
   }
 
   wasNodeDown({ node, start, end }: Span): boolean {
-    return this.#down.held([node.name], start, end);
+    return this.#outages.held([node.name], start, end);
   }
 
   /** Whether its node was a follower with the present slot map, and lacked nothing but a quick disk. */
   couldProxy({ node, start, end }: Span): boolean {
-    return !this.#down.held([`proxy of ${node.name}`], start, end);
+    return !this.#states.held([`proxy of ${node.name}`], start, end);
   }
 
   /** Unlike {@link wasNodeDown}, this leaves out a node that only lacked its group or its data. */
   wasProcessDown({ node, start, end }: Span): boolean {
     return (
-      node.isForeign || node.isRetired || this.#down.held([`process of ${node.name}`], start, end)
+      node.isForeign || node.isRetired || this.#states.held([`process of ${node.name}`], start, end)
     );
   }
 
   hadStoppedLog({ node, start, end }: Span): boolean {
-    return this.#down.held([`log of ${node.name}`], start, end);
+    return this.#states.held([`log of ${node.name}`], start, end);
   }
 
   /** Whether its node kept entries waiting while it made room in its log. */
   delayedAppends({ node, start, end }: Span): boolean {
-    return this.#down.held([`appends to ${node.name}`], start, end);
+    return this.#states.held([`appends to ${node.name}`], start, end);
   }
 
   lackedSlotMap({ node, start, end }: Span): boolean {
-    return this.#down.held([`map of ${node.name}`], start, end);
+    return this.#states.held([`map of ${node.name}`], start, end);
   }
 
   /** Whether its node had yet to apply the entry that gave its group the present feature level. */
   lackedLevel({ node, start, end }: Span): boolean {
-    return this.#down.held([`level of ${node.name}`], start, end);
+    return this.#states.held([`level of ${node.name}`], start, end);
   }
 
   /** Whether the link between the leaders of two groups was cut. */
   wereLeadersApart({ start, end }: Span): boolean {
-    return this.#down.held(['leaders'], start, end);
+    return this.#states.held(['leaders'], start, end);
   }
 
   wasDown(groups: readonly Group[], { node, start, end }: Span): boolean {
-    return groups.some((group) => this.#down.held([pathOf(node, group)], start, end));
+    return groups.some((group) => this.#outages.held([pathOf(node, group)], start, end));
   }
 
   /**
@@ -220,7 +223,7 @@ export class Availability {
   lackedLeader(group: Group, { node, start, end }: Span): boolean {
     return (
       this.#failovers.held([pathOf(node, group)], start, end) &&
-      this.#down.held([`leader of ${node.name}`], start, end)
+      this.#states.held([`leader of ${node.name}`], start, end)
     );
   }
 
@@ -240,27 +243,27 @@ export class Availability {
       const { name, machine, server } = node;
       const member = server?.node.member;
       const isUp = working.includes(node) && member && isSound(member) && !server.isStopping;
-      this.#down.observe(`log of ${name}`, isLeftBehind(node));
-      this.#down.observe(`appends to ${name}`, node.replica?.snapshots.appends.count > 0);
-      this.#down.observe(`map of ${name}`, cannotStoreSlotMap(node));
-      this.#down.observe(`level of ${name}`, isBelowItsLeader(node));
+      this.#states.observe(`log of ${name}`, isLeftBehind(node));
+      this.#states.observe(`appends to ${name}`, node.replica?.snapshots.appends.count > 0);
+      this.#states.observe(`map of ${name}`, cannotStoreSlotMap(node));
+      this.#states.observe(`level of ${name}`, isBelowItsLeader(node));
       const isThrottled = this.#distant.includes(node) && outrunsWindow(node.group?.leader, node);
-      this.#down.observe(`window to ${name}`, isThrottled);
+      this.#states.observe(`window to ${name}`, isThrottled);
       const isNew = this.#lives.get(node) !== machine.lives;
       const runs = working.includes(node) && server?.isStopping === false;
-      this.#down.observe(`process of ${name}`, !runs || isNew);
-      this.#down.observe(name, !isUp || isNew);
-      this.#down.observe(`proxy of ${name}`, isNew || !this.#canProxy(node));
+      this.#states.observe(`process of ${name}`, !runs || isNew);
+      this.#outages.observe(name, !isUp || isNew);
+      this.#states.observe(`proxy of ${name}`, isNew || !this.#canProxy(node));
       this.#lives.set(node, machine.lives);
     }
     const leaders = groups.flatMap(({ leader }) => leader ?? []);
     const isCutOff = (a: Node): boolean => leaders.some((b) => !this.#areLinked(a, b));
-    this.#down.observe('leaders', leaders.some(isCutOff));
+    this.#states.observe('leaders', leaders.some(isCutOff));
     const isCopySlow = [...this.#impaired, ...this.#slow, ...this.#distant].some(({ server }) =>
       server?.replication.replicas.list().some(({ state }) => state === 'wait_bgsave'),
     );
     const isPaused = isCopySlow && leaders.some(({ server }) => server?.groups.locks.isPaused);
-    this.#down.observe('pause for a slow copy', isPaused);
+    this.#states.observe('pause for a slow copy', isPaused);
     for (const group of [...groups, ...missedGroups]) {
       const quorum = this.#quorumOf(group, working);
       this.#observe(group, quorum, nodes);
@@ -334,28 +337,28 @@ export class Availability {
       ).leader === undefined;
     const [isSlow, isDistant] = [needs(this.#slow), needs(this.#distant)];
     const isThrottled = isDistant && this.#distant.some((node) => outrunsWindow(leader, node));
-    this.#down.observe(`window of ${group.clusterId}`, isThrottled);
+    this.#states.observe(`window of ${group.clusterId}`, isThrottled);
     const targets = leader === undefined ? candidates : [leader];
     for (const node of nodes) {
       const path = pathOf(node, group);
       const isInReach = targets.length > 0 && targets.every((one) => this.#areLinked(node, one));
-      this.#failovers.observe(path, !isInReach || !isSteady || this.#down.isObserved(node.name));
+      this.#failovers.observe(path, !isInReach || !isSteady || this.#outages.isObserved(node.name));
       this.#failovers.observe(`slow ${path}`, isSlow || this.#slow.includes(node));
-      this.#down.observe(`distant ${path}`, isDistant || this.#distant.includes(node));
+      this.#states.observe(`distant ${path}`, isDistant || this.#distant.includes(node));
       if (node.group === group) {
         const link = node.server?.proxy.member.connections.current;
         const isSettled =
           isInReach &&
           isSteady &&
           link === this.#links.get(node) &&
-          !this.#down.isObserved(node.name);
-        this.#down.observe(
+          !this.#outages.isObserved(node.name);
+        this.#states.observe(
           `leader of ${node.name}`,
           !isSettled || (node !== leader && !isLinkedToLeader(node)),
         );
         this.#links.set(node, link);
       }
-      if (!isInReach || isSteady) this.#down.observe(path, !isInReach);
+      if (!isInReach || isSteady) this.#outages.observe(path, !isInReach);
       // The node opens its proxy link only after the new leader's own link has told it who leads.
       if (isSteady && this.#unnoticedBreaks.delete(pairOf(node, leader)))
         this.#reconnect(node, leader, 2 * RECONNECT_TRIPS);
@@ -384,13 +387,12 @@ function isRunning({ machine: { running, isPaused, standsStillFor } }: Node): bo
   return running && !isPaused && standsStillFor < HANGS;
 }
 
-/** It has applied an entry of its group's present leader, and is connected to it if it proxies. */
+/** It has applied an entry of its group's present leader, and its proxy link to it is open. */
 function isLinkedToLeader({ replica, server, group }: Node): boolean {
   const leader = group?.leader?.replica;
   if (leader === undefined || leader === replica || !replica?.raft.trustsLeader) return false;
   const { current, isOpen, term } = server.proxy.member.connections;
-  const isConnected =
-    current === null ? !server.settings.raftFollowerProxy : isOpen && term === leader.raft.term;
+  const isConnected = current !== null && isOpen && term === leader.raft.term;
   return isConnected && replica.raft.termAt(replica.applied) === leader.raft.term;
 }
 

@@ -32,7 +32,7 @@ const NOTHING: Needed = {
   isInDoubt: false,
   lacksRoom: false,
 };
-/** Milliseconds in which the nodes hear of a slot's new group, or of the end of a lock. */
+/** Milliseconds in which the nodes hear of a slot's new group. */
 const NEWS = 300;
 /** Of `maxmemory`. A command, or a move, may need the rest. */
 const NEARLY_FULL = 0.7;
@@ -71,7 +71,7 @@ export class Needs {
     this.locks = new Locks(run);
     this.#periods = new Periods(
       () => run.now,
-      () => NEWS,
+      (name) => (name.endsWith('locked') ? 0 : NEWS),
     );
   }
 

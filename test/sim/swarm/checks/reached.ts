@@ -14,6 +14,7 @@ const BYTES_OF_A_KEY = 512;
 type Span = Pick<Trial, 'start' | 'end'>;
 
 interface Weighed {
+  readonly db: number;
   readonly key: string;
   /** The later ones are smaller, so the first since some time is the largest since then. */
   readonly sizes: { readonly at: number; readonly bytes: number }[];
@@ -84,11 +85,18 @@ export class Reached {
   /** Whether those of its keys that a server has looked at for a copy were together too large. */
   lentBytes({ commands, needed, start }: Trial): boolean {
     const named = new Set(commands.flat());
+    return this.#exceedLoan(({ key }) => needed.isForAllSlots || named.has(key), start);
+  }
+
+  /** The same for the keys of some databases, since the run began. */
+  lentBytesIn(databases: readonly number[]): boolean {
+    return this.#exceedLoan(({ db }) => databases.includes(db), 0);
+  }
+
+  #exceedLoan(counts: (one: Weighed) => boolean, since: number): boolean {
     let sum = 0;
-    for (const { key, sizes } of this.#weighed.values()) {
-      if (needed.isForAllSlots || named.has(key))
-        sum += sizes.find(({ at }) => at >= start)?.bytes ?? 0;
-    }
+    for (const one of this.#weighed.values())
+      if (counts(one)) sum += one.sizes.find(({ at }) => at >= since)?.bytes ?? 0;
     return sum > LIMITS.lentBytes;
   }
 
@@ -140,6 +148,6 @@ export class Reached {
   #weigh(db: number, key: string, size: number): void {
     const [name, bytes] = [`${db} ${key}`, BYTES_OF_A_KEY + size];
     const larger = this.#weighed.get(name)?.sizes.filter((one) => one.bytes > bytes) ?? [];
-    this.#weighed.set(name, { key, sizes: [...larger, { at: this.#run.now, bytes }] });
+    this.#weighed.set(name, { db, key, sizes: [...larger, { at: this.#run.now, bytes }] });
   }
 }

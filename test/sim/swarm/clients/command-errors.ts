@@ -32,7 +32,7 @@ const ABOUT_VALUES = new RegExp(
   ].join('|')}))`,
 );
 /** A command or an option that is newer than the group's feature level. */
-const TOO_NEW = /^ERR .*(needs feature level|Unknown Redis command called from script)/;
+const TOO_NEW = / needs feature level |^ERR .*Unknown Redis command called from script/;
 
 /** Whether the error is about a value, or one of the commands also gets it from an empty dataset. */
 export function isErrorOfCommand(error: string, commands: readonly Words[], now: number): boolean {

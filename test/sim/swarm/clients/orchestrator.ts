@@ -150,10 +150,14 @@ async function moveSlot(run: Run, random: Prng, source: Group, session: number):
  * Below level 4, a repeated import replaces its key again, and the rules of released levels cannot change.
  * There a client may write to the target only after the source has sent it there.
  */
-async function mayWriteAtTarget(run: Run, key: string): Promise<boolean> {
+async function mayWriteAtTarget(run: Run, random: Prng, key: string): Promise<boolean> {
   if (levelOf(run.scenario) >= FOURTH_LEVEL) return true;
   const source = run.fleet.holder(SLOT)?.leader;
-  return source !== undefined && (await run.ask(source, 'EXISTS', key)).error.startsWith('ASK ');
+  if (source === undefined) return false;
+  const connection = new Connection(run, random, { node: source, client: 'migrating slot' });
+  const { error } = await connection.call('EXISTS', key);
+  connection.close();
+  return error.startsWith('ASK ');
 }
 
 /** Asks any group, as a client does that has an outdated map or has been redirected by ASK. */
@@ -166,7 +170,8 @@ async function useCounter(run: Run, random: Prng): Promise<void> {
     pick(random, ['INCR', 'GET']),
   ];
   const connection = new Connection(run, random, { node, client: 'migrating slot' });
-  const isAsking = random.chance(0.7) && (name === 'GET' || (await mayWriteAtTarget(run, key)));
+  const isAsking =
+    random.chance(0.7) && (name === 'GET' || (await mayWriteAtTarget(run, random, key)));
   const results = await connection.send([...(isAsking ? [['ASKING']] : []), [name, key]]);
   connection.close();
   const kind = name === 'INCR' ? 'incr' : 'get-counter';

@@ -3,7 +3,7 @@ import type { Address } from '../../../../src/world/world.ts';
 import type { Result } from '../connection.ts';
 import type { Group, Node } from '../fleet.ts';
 import { anyScale, between, pick } from '../random.ts';
-import { type Contents, idsIn, united } from './contents.ts';
+import { type Contents, DATABASE, idsIn, united } from './contents.ts';
 import { awaitEqual, CATCH_UP, judgeComplete, judgeHalt, judgeKept, judgeState } from './oracle.ts';
 import { Site } from './site.ts';
 import type { Copy, Source, Write } from './source.ts';
@@ -221,8 +221,8 @@ export class Standby implements Copy {
     const had = this.#last?.contents ?? null;
     for (const why of halts) {
       if (this.#halts.has(why) || this.#harmedAt >= source.ageOf(had)) continue;
-      const hasSmallLimit = source.run.scenario.limits?.lentBytes !== undefined;
-      if (!(hasSmallLimit && why.includes('too large to copy'))) judgeHalt(source, NAME, had, why);
+      const isAtLimit = source.run.reached.lentBytesIn([DATABASE - 1, DATABASE]);
+      if (!(isAtLimit && why.includes('too large to copy'))) judgeHalt(source, NAME, had, why);
     }
     this.#halts = halts;
   }

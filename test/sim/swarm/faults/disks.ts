@@ -26,9 +26,8 @@ export async function slowSyncs(
   ];
   await run.hold(milliseconds);
   node.machine.disk.slowSyncs(0);
-  await run.sleep(sync);
   // A turn that has begun may wait for several syncs in a row, and then start one in the background.
-  while (node.machine.standsStillFor > sync || run.now < node.machine.disk.slowUntil)
+  while (node.machine.standsStillFor > 0 || run.now < node.machine.disk.slowUntil)
     await run.sleep(10);
   for (const end of ends) end();
 }

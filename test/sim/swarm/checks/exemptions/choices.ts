@@ -62,8 +62,8 @@ export const CHOICES: readonly Exemption[] = [
     reason:
       'A former leader, or a follower after a redirect, disconnects clients so that they find the leader.',
     errors: DISCONNECTED,
-    applies: ({ redirects, node, context }) =>
-      (redirects && node.hasLed && !node.leads) || context.wasRedirected,
+    applies: ({ redirects, node, context, failoverTime }) =>
+      (redirects && node.hasLed && (!node.leads || failoverTime > 0)) || context.wasRedirected,
   },
   {
     name: 'across slots below level 3',
