@@ -49,11 +49,12 @@ import { replicas } from './clients/replicas.ts';
 import { scripts } from './clients/scripts.ts';
 import { standaloneCache, standaloneKeys, standaloneSettings } from './clients/standalone.ts';
 import { subscribers } from './clients/subscribers.ts';
+import { users } from './clients/users.ts';
 import { archive, COPIES, standby } from './copies/features.ts';
 import { sentinelFailover } from './copies/sentinel.ts';
 import { DEPLOYMENTS } from './deployments/features.ts';
 import { readdress } from './faults/addresses.ts';
-import { AIMED_FAULTS, inMove, inTransaction } from './faults/aimed.ts';
+import { inElection, inFork, inMove, inTransaction, inTransfer, inWrite } from './faults/aimed.ts';
 import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
 import { clone } from './faults/clones.ts';
 import { damage, damageAll } from './faults/damage.ts';
@@ -123,7 +124,7 @@ export const ACTIONS: readonly Feature[] = [
 
 export const FAULTS: readonly Feature[] = [
   ...SLOW_MINORITIES,
-  ...AIMED_FAULTS,
+  ...[inElection, inFork, inTransfer, inWrite, inTransaction, inMove],
   ...[crash, absence, deadMinority, powerCut, relay, pause, stall, hungGroup, busy],
   ...[partition, isolation, cut, lag, reset, awayAndBack],
   ...[damage, damageAll, rollback, skippedEntries],
@@ -133,75 +134,84 @@ export const FAULTS: readonly Feature[] = [
   ...[lostDisk, reusedAddress, lostGroup, poisonedEntry, readdress, clone],
 ];
 
-/** Features that work on the same state. Most seeds favour one of these sets. */
-export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
-  consensus: [
-    ...[journals, readers, transactions, ...AIMED_FAULTS, transfer, snapshot],
-    ...[crash, pause, stall, relay, partition, cut, reset, lag, slowDisk, suspend],
-  ],
-  commit: [
-    ...[journals, crossBank, crossPipelines, crossTokens, crossLeases],
-    ...[inTransaction, inMove, move, crash, pause, partition, reset, slowDisk],
-  ],
-  repair: [flood, sweep, snapshot, crash, powerCut, relay, partition, damage, damageAll, rollback],
-  storage: [
-    flood,
-    snapshot,
-    backup,
-    crash,
-    absence,
-    relay,
-    fullDisk,
-    smallVolumes,
-    failingSnapshots,
-  ],
-  sharding: [
-    ...BLOOM,
-    ...DOCUMENTS,
-    ...[transactions, readers, sweep, locks, families, modelled, standaloneKeys, standaloneCache],
-    ...[move, addGroup, balance, cancel, unshard, crash, pause, lag, reset, partition, lostGroup],
-    inMove,
-  ],
-  crossGroup: [
-    ...CROSS_GROUP,
-    ...[replicas, standby, archive, move, addGroup, removeGroup, placementRule, backup, raiseLevel],
-    ...[crash, pause, hungGroup, fullMemory, slowDisk, lag, reset, partition, inTransaction],
-  ],
-  migration: [
-    readers,
-    sweep,
-    importFile,
-    halfImport,
-    follow,
-    backup,
-    move,
-    addGroup,
-    status,
-    crash,
-  ],
-  members: [
-    ...[
-      local,
-      locks,
-      sweep,
-      join,
-      remove,
-      replace,
-      transfer,
-      addGroup,
-      removeGroup,
-      unshard,
-      status,
-    ],
-    ...[lag, lostDisk, reusedAddress, lostGroup, readdress, clone, rollback],
-  ],
-};
+/** Features that work on the same state. A seed that draws a theme favours them. */
+export interface Theme {
+  /** Of all seeds. The rest have no theme. */
+  readonly share: number;
+  readonly features: readonly Feature[];
+  /** It has little else, so that most of its steps are aimed at the code that the guarantees rest on. */
+  readonly isNarrow?: boolean;
+  /** Whether its features have work in this shape. */
+  readonly fits?: (shape: Shape) => boolean;
+}
 
-/** A seed with one of these themes gets a shape in which the theme's features have work. */
-export const SHAPE_OF_THEME: Readonly<Record<string, (shape: Shape) => boolean>> = {
-  consensus: ({ groups }) => groups.some((size) => size > 2),
-  commit: ({ groups }) => groups.length > 1,
-  crossGroup: ({ groups }) => groups.length > 1,
+const isSharded = ({ groups }: Shape): boolean => groups.length > 1;
+
+export const THEMES: Readonly<Record<string, Theme>> = {
+  consensus: {
+    share: 0.2,
+    isNarrow: true,
+    fits: ({ groups }) => groups.some((size) => size > 2),
+    features: [
+      ...[journals, readers, transactions, users],
+      ...[inElection, inFork, inTransfer, inWrite, stall, cut, lag, suspend],
+    ],
+  },
+  commit: {
+    share: 0.2,
+    isNarrow: true,
+    fits: isSharded,
+    features: [journals, crossBank, crossPipelines, crossLeases, inTransaction, inMove, inWrite],
+  },
+  repair: {
+    share: 0.06,
+    features: [
+      ...[flood, sweep, snapshot],
+      ...[crash, powerCut, relay, partition, damage, damageAll, rollback],
+    ],
+  },
+  storage: {
+    share: 0.06,
+    features: [
+      ...[flood, snapshot, backup],
+      ...[crash, absence, relay, fullDisk, smallVolumes, failingSnapshots],
+    ],
+  },
+  sharding: {
+    share: 0.08,
+    features: [
+      ...BLOOM,
+      ...DOCUMENTS,
+      ...[transactions, readers, sweep, locks, families, modelled, standaloneKeys, standaloneCache],
+      ...[move, addGroup, balance, cancel, unshard],
+      ...[crash, pause, lag, reset, partition, lostGroup, inMove],
+    ],
+  },
+  crossGroup: {
+    share: 0.08,
+    fits: isSharded,
+    features: [
+      ...CROSS_GROUP,
+      ...[replicas, standby, archive],
+      ...[move, addGroup, removeGroup, placementRule, backup, raiseLevel],
+      ...[crash, pause, hungGroup, fullMemory, slowDisk, lag, reset, partition, inTransaction],
+    ],
+  },
+  migration: {
+    share: 0.06,
+    features: [
+      ...[readers, sweep],
+      ...[importFile, halfImport, follow, backup, move, addGroup, status, crash],
+    ],
+  },
+  members: {
+    share: 0.06,
+    features: [
+      ...[local, locks, sweep],
+      ...[join, remove, replace, transfer, addGroup, removeGroup, unshard, status],
+      ...[lag, lostDisk, reusedAddress, lostGroup, readdress, clone, rollback],
+    ],
+  },
 };
 
 export const FEATURES: readonly Feature[] = [

@@ -8,8 +8,8 @@ import {
   FAULTS,
   featureNamed,
   SETTINGS,
-  SHAPE_OF_THEME,
   THEMES,
+  type Theme,
 } from './features.ts';
 import { drawLimits } from './limits.ts';
 import { anyScale, between, pick, shuffled } from './random.ts';
@@ -39,10 +39,9 @@ const START = 200;
 /** Longest time between two steps, in ms. */
 const MAX_GAP = 3000;
 
-/** The share of seeds with a theme, the chance of its features, and the factor for that of the others. */
-const THEMED = 0.75;
-const IN_THEME = 0.7;
-const OUT_OF_THEME = 0.3;
+/** The chance of a theme's features, and the factor for that of the others. */
+const USUAL_THEME = { own: 0.7, others: 0.3 };
+const NARROW_THEME = { own: 0.85, others: 0.08 };
 
 /** Narrows a search. */
 export interface Focus {
@@ -61,17 +60,17 @@ export interface Focus {
  */
 export function drawScenario(seed: number, focus: Focus = {}): Scenario {
   const random = new Prng(0x5a, seed);
-  const themeName = random.chance(THEMED) ? pick(random, Object.keys(THEMES)) : null;
-  const base = pick(random, SHAPES.filter(SHAPE_OF_THEME[themeName] ?? (() => true)));
+  const theme = drawTheme(random);
+  const base = pick(random, SHAPES.filter(theme?.fits ?? (() => true)));
   const hasGap = base.groups.length > 1 && base.peers === undefined && random.chance(0.15);
   const shape: Shape = focus.shape ?? (hasGap ? { ...base, gap: true } : base);
-  const theme = THEMES[themeName] ?? null;
+  const { own, others } = theme?.isNarrow ? NARROW_THEME : USUAL_THEME;
   const some = (all: readonly Feature[], share: number): Feature[] =>
     all.filter((feature) => {
       const { name, chance } = feature;
       if (focus.features !== undefined) return focus.features.includes(name);
       if (chance === 1 || theme === null) return random.chance(chance === 1 ? 1 : chance * share);
-      return random.chance(theme.includes(feature) ? IN_THEME : chance * OUT_OF_THEME);
+      return random.chance(theme.features.includes(feature) ? own : chance * others);
     });
   const chosen = [
     some(CLIENTS, 1),
@@ -107,6 +106,15 @@ export function drawScenario(seed: number, focus: Focus = {}): Scenario {
           clients.map(({ name }) => name),
         ),
   };
+}
+
+function drawTheme(random: Prng): Theme | null {
+  let left = random.float();
+  for (const theme of Object.values(THEMES)) {
+    left -= theme.share;
+    if (left < 0) return theme;
+  }
+  return null;
 }
 
 /** Some of the actions and faults that come with these clients, or those that the focus names. */

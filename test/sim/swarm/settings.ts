@@ -43,7 +43,10 @@ export const SETTINGS: readonly Setting[] = [
     chance: ({ features }) => (features.includes('subscribers') ? 0.7 : 0),
     draw: () => ({ 'notify-keyspace-events': 'K$' }),
   },
-  { chance: 0.2, draw: () => ({ 'raft.quorum-reads': 'lease' }) },
+  {
+    chance: ({ features }) => (features.includes('aim-at-transfer') ? 0.4 : 0.15),
+    draw: () => ({ 'raft.quorum-reads': 'lease' }),
+  },
   { chance: 0.15, draw: () => ({ 'raft.election-hold': '0' }) },
   {
     chance: 0.2,

@@ -4,11 +4,11 @@
  */
 import type { Prng } from '../../../../src/base/prng.ts';
 import { move } from '../actions/sharding.ts';
-import { appendTokens, journals } from '../clients/journals.ts';
-import { Connection } from '../connection.ts';
+import { JournalClient, journals } from '../clients/journals.ts';
+import type { Words } from '../connection.ts';
 import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
-import { TAGS } from '../keys.ts';
+import { slotOf, TAGS } from '../keys.ts';
 import { between, pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { hasStandalonePort, levelOf } from '../settings.ts';
@@ -20,31 +20,58 @@ import { awaitGroupOf, hasSeveralNodes, hasSpareCopy } from './targets.ts';
 /** Milliseconds between two looks for a moment, and for which a fault waits for it. */
 const LOOK = 0.2;
 const PATIENCE = 3000;
+/** The most pipelines that are sent during one step's moves. */
+const MAX_ROUNDS = 20;
 
 /** Returns the nodes that have a part in a moment, or none if it has not come. */
 type Moment = () => readonly (Node | undefined)[];
 
-/** The shorter ones leave all leaders in place. The longer ones outlast an election, a lock or a call. */
-const lasting = (random: Prng): number =>
-  random.chance(0.5) ? between(random, 1, 300) : between(random, 1000, 4500);
+/** Some leave all leaders in place, some outlast an election or a lock, and a few outlast a proxied call. */
+function lasting(random: Prng): number {
+  if (random.chance(0.1)) return between(random, 10_500, 12_000);
+  return random.chance(0.5) ? between(random, 1, 300) : between(random, 1000, 4500);
+}
 
-function strike(run: Run, random: Prng, node: Node): Promise<unknown> | undefined {
-  const others = run.fleet.nodes.filter((other) => other !== node);
-  const kind = pick(random, ['crash', 'crash', 'cut', 'cut', 'pause', 'reset', 'reset']);
-  if (kind === 'crash') return keepDown(run, random, [node], lasting(random));
-  if (kind === 'pause') return keepPaused(run, [node], lasting(random));
-  if (kind === 'cut') {
-    // In a group of five, a leader and one follower can still talk, but are no majority.
-    const mate = pick(
-      random,
-      others.filter(({ group }) => group === node.group),
-    );
-    const side =
-      node.group?.voters.length > 3 && mate && random.chance(0.5) ? [node, mate] : [node];
-    return separate(run, side, lasting(random), { isOneWay: random.chance(0.3) });
+/** The node starts again from a snapshot of this moment, or from its log. */
+async function crash(run: Run, random: Prng, node: Node): Promise<unknown> {
+  if (random.chance(0.3)) await compact(run, node);
+  return keepDown(run, random, [node], lasting(random));
+}
+
+function compact(run: Run, node: Node): Promise<unknown> {
+  return run.ask(node, 'RAFT.DEBUG', 'COMPACT');
+}
+
+/** The others may compact their logs meanwhile, so that the node learns from a snapshot what it has missed. */
+async function cutOff(run: Run, random: Prng, node: Node): Promise<unknown> {
+  const mates = node.group?.nodes.filter((other) => other !== node) ?? [];
+  // In a group of five, a leader and one follower can still talk, but are no majority.
+  const side = mates.length > 3 && random.chance(0.5) ? [node, pick(random, mates)] : [node];
+  const length = lasting(random);
+  const apart = separate(run, side, length, { isOneWay: random.chance(0.3) });
+  if (random.chance(0.4)) {
+    await run.hold(length / 2);
+    await Promise.all(mates.filter(({ isVoter }) => isVoter).map((mate) => compact(run, mate)));
   }
+  return apart;
+}
+
+/** The next commit of its group takes longer than an election timeout, and no leader changes. */
+function delayCommit(run: Run, random: Prng, node: Node): Promise<unknown> {
+  const sync = between(random, 1100, 1600);
+  return Promise.all((node.group?.nodes ?? []).map((one) => slowSyncs(run, one, sync, 20)));
+}
+
+async function reset(run: Run, random: Prng, node: Node): Promise<void> {
+  const others = run.fleet.nodes.filter((other) => other !== node);
   disconnect(run, node, others, pick(random, ['both', 'both', 'half-open']));
 }
+
+function pause(run: Run, random: Prng, node: Node): Promise<unknown> {
+  return keepPaused(run, [node], lasting(random));
+}
+
+const STRIKES = [crash, crash, cutOff, cutOff, reset, reset, pause, delayCommit];
 
 /** Waits for a moment, and strikes one of its nodes within the next millisecond. */
 async function strikeAt(run: Run, random: Prng, moment: Moment): Promise<boolean> {
@@ -55,7 +82,7 @@ async function strikeAt(run: Run, random: Prng, moment: Moment): Promise<boolean
   if (run.isCalming || node === undefined) return false;
   await run.sleep(random.float() * pick(random, [0, 1]));
   if (!node.machine.running) return false;
-  await strike(run, random, node);
+  await pick(random, STRIKES)(run, random, node);
   return true;
 }
 
@@ -72,14 +99,21 @@ function electionIn(group: Group, random: Prng): Moment {
   };
 }
 
-const inElection: Feature = {
+export const inElection: Feature = {
   name: 'aim-at-election',
   chance: 0.4,
   fits: hasSpareCopy,
   async run(run, random) {
     const group = await awaitGroupOf(run, random, 2);
     if (group === undefined) return false;
-    const { leader } = group;
+    const { leader, nodes } = group;
+    // One follower lacks the last entries, so it must not win.
+    const behind = pick(
+      random,
+      nodes.filter((node) => node !== leader),
+    );
+    run.stir();
+    if (random.chance(0.5)) await separate(run, [behind], 30, { others: [leader] });
     const loss = random.chance(0.5)
       ? keepDown(run, random, [leader], random.below(1000))
       : separate(run, [leader], between(random, 1500, 2500));
@@ -89,7 +123,7 @@ const inElection: Feature = {
   },
 };
 
-const inTransfer: Feature = {
+export const inTransfer: Feature = {
   name: 'aim-at-transfer',
   chance: 0.4,
   fits: hasSpareCopy,
@@ -111,7 +145,7 @@ const inTransfer: Feature = {
  * A leader is cut off while its log grows. Its successor dies as soon as it has committed an entry, and the
  * first one returns: so the next election is between logs that have forked.
  */
-const inFork: Feature = {
+export const inFork: Feature = {
   name: 'aim-at-fork',
   chance: 0.4,
   fits: ({ shape }) => shape.groups.some((size) => size > 2),
@@ -133,24 +167,34 @@ const inFork: Feature = {
   },
 };
 
-/** The entry is not committed yet, and its client may be on any member. */
-const inWrite: Feature = {
+/** A pipeline has reached the leader, which has yet to commit its writes, or to send their replies. */
+export const inWrite: Feature = {
   name: 'aim-at-write',
   chance: 0.6,
-  weight: 2,
-  fits: hasSeveralNodes,
+  weight: 3,
+  fits: (draft) => hasSeveralNodes(draft) && journals.fits(draft),
+  prepare: journals.prepare,
+  check: journals.check,
   async run(run, random) {
     const group = await awaitGroupOf(run, random, 1);
     if (group === undefined) return false;
-    // With slow disks, it is still not committed when a broken link is open again.
-    const slow = random.chance(0.5) ? group.nodes : [];
-    const syncs = slow.map((node) => slowSyncs(run, node, between(random, 150, 300), 600));
-    const hasStruck = await strikeAt(run, random, () =>
-      group.leader?.replica.proposals.count > 0
-        ? [group.leader, ...group.nodes, ...run.fleet.nodes]
-        : [],
+    const voters = run.fleet.nodes.filter(({ isVoter }) => isVoter);
+    const node = pick(
+      random,
+      random.chance(0.7) ? group.nodes.filter((one) => voters.includes(one)) : voters,
     );
-    await Promise.all(syncs);
+    const client = new JournalClient(run, random, node);
+    await client.connection.call('PING');
+    // With slow disks, it is still not committed when a broken link is open again.
+    const slow = random.chance(0.3) ? group.nodes : [];
+    const syncs = slow.map((one) => slowSyncs(run, one, between(random, 150, 300), 600));
+    const tags = TAGS.filter((tag) => group.serves(slotOf(tag)));
+    const writing = client.send(0.4, tags.length > 0 ? tags.slice(0, 2) : TAGS);
+    const hasStruck = await strikeAt(run, random, () =>
+      group.leader?.replica.proposals.count > 0 ? [group.leader, node, node, ...slow] : [],
+    );
+    await Promise.all([writing, ...syncs]);
+    client.connection.close();
     return hasStruck;
   },
 };
@@ -164,10 +208,11 @@ async function strikeTransaction(run: Run, random: Prng): Promise<boolean> {
   );
   if (coordinator === undefined) return false;
   // The other clients may not write across groups just now. A pipeline runs as one transaction too.
-  const connection = new Connection(run, random, { node: coordinator, isStandalone: true });
+  const client = new JournalClient(run, random, coordinator);
+  const { connection } = client;
   const write = (): Promise<unknown> =>
-    random.chance(0.5)
-      ? appendTokens(run, random, connection)
+    random.chance(0.7)
+      ? client.send(pick(random, [0, 0.3]))
       : connection.call('DEL', ...TAGS.map((tag) => `${run.keys.prefix(tag)}aimed`));
   const writing = write().then(write);
   const isDecided = random.chance(0.5);
@@ -195,7 +240,7 @@ async function strikeTransaction(run: Run, random: Prng): Promise<boolean> {
 export const inTransaction: Feature = {
   name: 'aim-at-transaction',
   chance: 0.7,
-  weight: 3,
+  weight: 4,
   fits: (draft) =>
     draft.shape.groups.length > 1 &&
     levelOf(draft) > 2 &&
@@ -211,17 +256,38 @@ export const inTransaction: Feature = {
   },
 };
 
+/** While keys are being copied, writes follow each other without a pause. Some of them delete keys. */
+async function writeDuring(run: Run, random: Prng, moving: Promise<unknown>): Promise<void> {
+  const client = new JournalClient(run, random);
+  const toggle = (tag: string): Words => {
+    const key = `${run.keys.prefix(tag)}aimed${random.below(2)}`;
+    return random.chance(0.5) ? ['SET', key, 'x'] : ['DEL', key];
+  };
+  let isOver = false;
+  moving.then(() => (isOver = true));
+  const isCopying = (): boolean => run.fleet.groups.some(({ slots }) => slots?.isMoving);
+  for (let left = MAX_ROUNDS; left > 0 && !isOver; left--) {
+    await (random.chance(0.5) ? client.send() : client.connection.send(TAGS.map(toggle)));
+    await run.tasks.until(() => isOver || isCopying(), PATIENCE, 1);
+  }
+  client.connection.close();
+}
+
 /** A target receives keys, or a source has released slots that their target does not serve yet. */
 export const inMove: Feature = {
   name: 'aim-at-move',
   chance: 0.5,
-  fits: move.fits,
+  weight: 2,
+  fits: (draft) => move.fits(draft) && journals.fits(draft),
+  prepare: journals.prepare,
+  check: journals.check,
   repair: move.repair,
   async run(run, random) {
     const { fleet } = run;
     const isReleased = random.chance(0.5);
     const leaderOf = (id: string) => fleet.groups.find((group) => group.id === id)?.leader;
     const moving = move.run(run, random);
+    const writing = writeDuring(run, random, moving);
     const hasStruck = await strikeAt(run, random, () =>
       fleet.groups.flatMap(({ slots, leader }) => {
         const other = isReleased
@@ -230,16 +296,7 @@ export const inMove: Feature = {
         return other === undefined ? [] : [leader, leaderOf(other)];
       }),
     );
-    await moving;
+    await Promise.all([moving, writing]);
     return hasStruck;
   },
 };
-
-export const AIMED_FAULTS: readonly Feature[] = [
-  inElection,
-  inFork,
-  inTransfer,
-  inWrite,
-  inTransaction,
-  inMove,
-];
