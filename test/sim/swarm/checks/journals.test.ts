@@ -7,7 +7,7 @@ const DONE = { kind: 'done', error: '', start: 0, end: 10 };
 function journalsOf(...pipelines) {
   const journals = new Journals();
   for (const { sends, ...timing } of pipelines) {
-    const pipeline = { commands: [], applied: 0 };
+    const pipeline = { commands: [], applied: 0, losses: 0 };
     for (const one of sends) {
       const result = { ...DONE, ...timing };
       if (Array.isArray(one)) {
@@ -38,6 +38,12 @@ t.test('the last value has each acknowledged write once, and no refused one', as
   t.match(faults(WRITER, null), [/is lost/]);
   t.same(faults({ ...WRITER, kind: 'unknown', error: 'timeout' }, null), []);
   t.match(faults({ ...WRITER, kind: 'refused', error: 'OOM' }, '1;'), [/although it got OOM/]);
+});
+
+t.test('the loss of a group excuses only the pipelines that had several keys', async (t) => {
+  const journals = journalsOf(WRITER, { sends: [['a', 3]] });
+  journals.losses = 1;
+  t.same([...journals.faultsOf('a', null)], ['write 3 to a was acknowledged, and is lost']);
 });
 
 t.test('the writes of a pipeline run in their order', async (t) => {

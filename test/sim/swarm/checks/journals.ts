@@ -26,6 +26,8 @@ export interface Pipeline {
   readonly commands: (Write | Read)[];
   /** The highest of its tokens that has taken effect. */
   applied: number;
+  /** The value of `Keys.losses` when it was sent. */
+  readonly losses: number;
 }
 
 export const isWrite = (command: Write | Read): command is Write => 'token' in command;
@@ -38,6 +40,8 @@ export class Journals {
   readonly pipelines: Pipeline[] = [];
   /** By token. */
   readonly writes: Map<number, Write> = new Map();
+  /** The value of `Keys.losses` at the end, if a whole group has lost its data. */
+  losses = 0;
 
   /** Notes that a log entry has run this write. */
   ran(token: number): void {
@@ -54,13 +58,14 @@ export class Journals {
       if (found.has(token)) yield `write ${token} to ${key} has run twice`;
       found.add(token);
     }
-    for (const { token, ranAfter, result } of this.#writesTo(key)) {
+    for (const write of this.#writesTo(key)) {
+      const { token, ranAfter, result } = write;
       const { kind, error, hidesOutages } = result;
       const name = `write ${token} to ${key}`;
       // The main port goes on behind a TIMEOUT, whose write may still be applied (docs/clients.md).
       if (ranAfter !== undefined && (error === '' || hidesOutages))
         yield `${name} has run after write ${ranAfter} of its pipeline`;
-      if (error === '' && !found.has(token)) yield `${name} was acknowledged, and is lost`;
+      if (this.#mustLast(write) && !found.has(token)) yield `${name} was acknowledged, and is lost`;
       if (kind === 'refused' && found.has(token)) yield `${name} has run, although it got ${error}`;
     }
   }
@@ -70,7 +75,7 @@ export class Journals {
    * before a write that its pipeline has seen. It has no later write of its own pipeline.
    */
   *faultsOfReads(key: string): Iterable<string> {
-    const writes = this.#writesTo(key).filter(({ result }) => result.error === '');
+    const writes = this.#writesTo(key).filter((write) => this.#mustLast(write));
     for (const pipeline of this.pipelines) {
       // For each pipeline, the highest of its tokens that this one has seen or sent.
       const known = new Map<Pipeline, number>();
@@ -94,6 +99,17 @@ export class Journals {
         }
       }
     }
+  }
+
+  /**
+   * Whether a write is acknowledged, and safe. A pipeline with several keys may run as one transaction, and
+   * the loss of its deciding group can leave that half done (docs/one-keyspace.md).
+   */
+  #mustLast({ key, pipeline, result }: Write): boolean {
+    const hasOtherKeys = pipeline.commands.some((one) =>
+      isWrite(one) ? one.key !== key : one.keys.some((other) => other !== key),
+    );
+    return result.error === '' && !(hasOtherKeys && pipeline.losses < this.losses);
   }
 
   #writesTo(key: string): Write[] {

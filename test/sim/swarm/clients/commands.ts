@@ -34,7 +34,7 @@ export function changesAtLevel4(words: Words): boolean {
 
 /** Whether feature level 5 may run the command otherwise than level 4. */
 export function changesAtLevel5(words: Words): boolean {
-  return /^(json\.(?!m?get).*:-1\]|delex |geopos |geo.* withcoord|xinfo stream|xadd .* idmp)/is.test(
+  return /^(json\.(mset|(?!m?get).*:-1\])|delex |geopos |geo.* withcoord|xinfo stream|xadd .* idmp)/is.test(
     words.join(' '),
   );
 }

@@ -52,7 +52,7 @@ export class JournalClient {
     tags: readonly string[] = TAGS,
   ): Promise<void> {
     const { pipelines, writes } = this.#run.state(newJournals);
-    const pipeline: Pipeline = { commands: [], applied: 0 };
+    const pipeline: Pipeline = { commands: [], applied: 0, losses: this.#run.keys.losses };
     const { commands } = pipeline;
     for (let left = between(this.#random, 1, MAX_PIPELINE); left > 0; left--) {
       if (this.#random.chance(reads)) commands.push(this.#anyRead(tags));
@@ -91,6 +91,7 @@ export const journals: Feature = {
   },
   async check(run) {
     const all = run.state(newJournals);
+    if (run.fleet.hasLostData) all.losses = run.keys.losses;
     for (const key of new Set([...all.writes.values()].map((write) => write.key))) {
       if (!run.keys.isCurrent(key)) continue;
       const { value } = await finalRead(run, ['GET', key]);

@@ -9,7 +9,9 @@ import { finalRead, repeat, someTags } from './pace.ts';
 
 /** Longer than any run, unless a clock jumps. */
 const SECONDS = 86_400;
-const LIMITS = ['IDMP-DURATION', `${SECONDS}`, 'IDMP-MAXSIZE', '8'];
+/** A stream remembers this many ids of each producer. */
+const REMEMBERED = 8;
+const LIMITS = ['IDMP-DURATION', `${SECONDS}`, 'IDMP-MAXSIZE', `${REMEMBERED}`];
 /** A producer also repeats one of its last so many acknowledged messages. */
 const REPEATED = 6;
 
@@ -33,6 +35,8 @@ function newMessage(random: Prng, key: string, producer: string, number: number)
   return { text, words: ['XADD', key, ...option, '*', 'message', text] };
 }
 
+const producerOf = (text: string): string => text.split(':')[0];
+
 /** Whether the first id had expired by the time in the second. */
 function isExpiredAt(first: string, second: string): boolean {
   return Number.parseInt(second, 10) - Number.parseInt(first, 10) >= SECONDS * 1000;
@@ -53,8 +57,13 @@ async function check(run: Run): Promise<void> {
     if (!run.keys.isCurrent(key)) continue;
     const { value } = await finalRead(run, ['XRANGE', key, '-', '+']);
     for (const { text, id } of messages) {
-      const found = value.filter(([, [, other]]) => other === text).map(([one]) => one);
-      const isDoubled = found.some((one, i) => i > 0 && !isExpiredAt(found[i - 1], one));
+      const own = value.filter(([, [, other]]) => producerOf(other) === producerOf(text));
+      const places = [...own.keys()].filter((place) => own[place][1][1] === text);
+      const found = places.map((place) => own[place][0]);
+      // A repetition that its client has given up may arrive after the stream has forgotten its id.
+      const isRemembered = (i: number): boolean =>
+        places[i] - places[i - 1] <= REMEMBERED && !isExpiredAt(found[i - 1], found[i]);
+      const isDoubled = found.some((_, i) => i > 0 && isRemembered(i));
       if (isDoubled || (id !== undefined && !found.includes(id)))
         run.fail('history', `${key} has the message ${text} as [${found}], acknowledged as ${id}`);
     }
