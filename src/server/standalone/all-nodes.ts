@@ -125,8 +125,11 @@ export class AllNodes {
     return view === null || isApart ? [] : otherGroups(view.state).map(({ id }) => id);
   }
 
+  /** Whether this is a lone server. A node that is starting or joining does not know its peers yet. */
   get isAlone(): boolean {
-    return this.#host.status.peers.members.length === 1 && this.otherGroups.length === 0;
+    const { node, status } = this.#host;
+    if (node.member === null) return node.state === 'uninitialized';
+    return status.peers.members.length === 1 && this.otherGroups.length === 0;
   }
 
   /** Asks every node but this one. */

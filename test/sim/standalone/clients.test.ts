@@ -202,6 +202,25 @@ t.test('an edited configuration is newer than an earlier CONFIG SET', async (t) 
   t.equal(timeoutAt(node), '400', 'what CONFIG REWRITE has written is no edit');
 });
 
+t.test('a member that has yet to start does not take itself for a lone server', async (t) => {
+  const { leader, followers, connect, pass } = group(3);
+  const [node] = followers;
+  node.crash('kill');
+  // At a new address, it waits for some seconds before it uses its files.
+  node.machine.moveTo('10.9.0.1');
+  node.restart();
+  pass(200);
+  const [admin, killer, victim] = [connect(node), connect(node), connect(leader)];
+  victim.call('PING');
+  admin.send('CONFIG', 'SET', 'timeout', 100);
+  killer.send('CLIENT', 'KILL', 'LADDR', `${leader.address.host}:6400`);
+  pass(10_000);
+  const isSet = connect(leader).call('CONFIG', 'GET', 'timeout')[1] === '100';
+  t.match(admin.next(), isSet ? /^OK/ : /^-LOADING/);
+  t.equal(killer.next(), 1);
+  t.ok(victim.isClosed);
+});
+
 t.test('an edit counts although its node was stopped right after CONFIG SET', async (t) => {
   for (const role of ['leader', 'follower']) {
     const { leader, followers, connect, pass } = group(3);
