@@ -160,7 +160,8 @@ export const THEMES: Readonly<Record<string, Theme>> = {
   commit: {
     share: 0.2,
     isNarrow: true,
-    fits: isSharded,
+    // Only a group that outlives its leader must finish a transaction while its clients still wait.
+    fits: (shape) => isSharded(shape) && shape.groups.every((size) => size > 1),
     features: [journals, crossBank, crossPipelines, crossLeases, inTransaction, inMove, inWrite],
   },
   repair: {

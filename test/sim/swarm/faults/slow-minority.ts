@@ -51,11 +51,13 @@ function slowMinority(
           : [availability.impair([node])];
       slow(node, value, run);
       run.tasks.spawn(() => load(run, random, node));
-      await run.hold(DURATION);
+      // A node that gets elected is no longer a minority: it would keep its whole group down.
+      const end = run.now + DURATION;
+      while (run.now < end && !run.isCalming && !node.leads) await run.hold(250);
       slow(node, null, run);
       await run.sleep(AFTERMATH);
       while (node.machine.standsStillFor > AFTERMATH) await run.sleep(10);
-      for (const end of ends) end();
+      for (const endState of ends) endState();
     },
   };
 }
