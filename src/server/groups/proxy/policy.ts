@@ -14,7 +14,6 @@ import type { SlotRouting } from '../../proxy/client.ts';
 import type { Destination, ProxiedCommand } from '../../proxy/client-queue.ts';
 import { resumedAt } from '../../proxy/resending.ts';
 import type { PendingReply, Session } from '../../session/session.ts';
-import type { LockQueue } from '../cross-group/lock-queue.ts';
 import type { GroupsHost } from '../host.ts';
 import { policyOf } from '../keyspace/merging.ts';
 import type { SlotStore } from '../slot-store.ts';
@@ -32,7 +31,7 @@ interface PolicyParts {
   readonly store: SlotStore;
   readonly links: GroupLinks;
   readonly hints: RouteHints;
-  readonly locks: Pick<LockQueue, 'concerns'>;
+  readonly locks: { concerns(replica: Replica, command: PendingReply['command']): boolean };
   /** Runs the commands that are not confined to one slot. */
   readonly coordinator: Destination & {
     serves(session: Session, command: Command): boolean;
