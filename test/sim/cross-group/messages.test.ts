@@ -43,6 +43,27 @@ t.test('a link breaks between messages that have no entry', async (t) => {
   t.same(texts(subscriber), numbers(6));
 });
 
+t.test('a node that is suspended before it has heard of a group hides no gap', async (t) => {
+  const { s, connect } = threeGroups(2, [1, 1, 1]);
+  const node = s.leader(0);
+  const publisher = connect(s.leader(1));
+  node.crash('kill');
+  s.simulation.network.cut(node.machine.name, s.leader(1).machine.name);
+  s.simulation.network.cut(s.leader(1).machine.name, node.machine.name);
+  node.restart();
+  s.pass(500);
+  const subscriber = connect(node);
+  subscriber.call('SUBSCRIBE', 'news');
+  publisher.call('PUBLISH', 'news', 'missed');
+  node.machine.pause(3000);
+  node.machine.stopClock();
+  s.pass(2990);
+  node.machine.startClock();
+  s.simulation.network.healAll();
+  s.pass(5000);
+  t.same([texts(subscriber), subscriber.isClosed], [[], true]);
+});
+
 for (const level of ['2', '3', '4']) {
   t.test(`level ${level}: subscribers of both ports hear a message once`, async (t) => {
     const { s, connect } = threeGroups(3, [3, 1, 1], ['--raft.max-feature-level', level]);

@@ -1,4 +1,5 @@
 import { SECOND_LEVEL } from '../../../base/feature-level.ts';
+import { LeapWatch } from '../../../base/leap-watch.ts';
 import { FRAME_PROXY_EVENT, FRAME_SUBSCRIBERS, type Frame } from '../../../replica/links/frame.ts';
 import { readNumbers } from '../../../replica/links/packed-numbers.ts';
 import { readSubscribers } from '../../../replica/links/published.ts';
@@ -35,6 +36,8 @@ class Watched {
   confirmed = 0;
   /** Without a position, messages before this time are not wanted. */
   since: number | undefined;
+  /** A machine that has been suspended does not know how long ago {@link since} was. */
+  readonly leaps: LeapWatch = new LeapWatch();
   /** The serial number of the watch that has asked for missed messages on this connection; 0: none. */
   asked = 0;
   sizes: readonly number[] = [];
@@ -238,6 +241,10 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     const watched = this.#groups.get(group);
     if (watched === undefined) return;
     const body = this.#prefixes.length === 0 ? undefined : encodeCommand(this.#prefixes);
+    const { clock } = this.#host.world;
+    const hasLeapt = watched.leaps.look(clock.wall(), clock.monotonic());
+    if (hasLeapt && watched.since !== undefined && !this.#positions.has(group))
+      this.#missed(`this machine's clock has jumped while group ${group} was out of reach`);
     // A new group may have published before this node heard of it.
     watched.since ??= Math.max(this.#servesSince, this.#knownUntil);
     const missing = [
