@@ -56,6 +56,16 @@ t.test('a filter stays in its group until the target of a move has level 3', asy
   t.equal(s.call(s.leader(1), 'BF.EXISTS', 'b', 'x'), 1);
 });
 
+t.test('so does a stream with producers, until the target has level 5', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 2 })).form([1]);
+  s.must(s.leader(0), 'XADD', 'b', 'IDMP', 'shop', '1', '*', 'item', 'book');
+  s.link(s.start(1, ['--raft.max-feature-level', '4']));
+  s.pass(3000);
+  const reply = s.call(s.leader(0), 'RAFT.SLOTS', 'MOVE', s.id(1), '0-4000');
+  t.match(JSON.stringify(reply), /written at feature level 5. Upgrade its nodes/);
+  t.equal(s.call(s.leader(0), 'XLEN', 'b'), 1);
+});
+
 t.test("a source's filter is followed, also past an item that it had no room for", async (t) => {
   const { source, ask, caughtUp } = following(3, (source) => {
     source.file = FILTER.rdb();
