@@ -90,8 +90,11 @@ export class Needs {
       for (const { slot } of group.slots?.state.placement?.rules ?? []) this.#ruleSlots.add(slot);
     }
     this.pollRoom();
-    for (const group of this.#groups)
-      this.#periods.observe(`${group.clusterId} full`, hasFullLog(this.#run, group));
+    for (const group of this.#groups) {
+      const isFull = hasFullLog(this.#run, group);
+      this.#periods.observe(`${group.clusterId} full`, isFull);
+      this.#periods.observe(`${group.clusterId} overdue`, isFull && hasExpiredKey(group));
+    }
     const isShort = groups.some(({ members }) => members.some(({ space }) => hasShortage(space)));
     this.#periods.observe('definitions differ', isShort && haveOtherDefinitions(groups));
     const locks = this.locks.poll();
@@ -134,6 +137,12 @@ export class Needs {
       time,
       needed,
     );
+  }
+
+  /** Whether one of the groups had an expired key, and no room for the entry that deletes it. */
+  awaitedExpiry(groups: readonly Group[], start: number, end: number): boolean {
+    const names = groups.map(({ clusterId }) => `${clusterId} overdue`);
+    return this.#periods.held(names, start, end);
   }
 
   wasAnyGroupShort({ start, end }: { readonly start: number; readonly end: number }): boolean {
@@ -232,6 +241,10 @@ export function hasFullLog(run: Run, group: Group): boolean {
     bound.holdsWrites &&
     (checkpoints.isBusy || checkpoints.isCompacting || checkpoints.isFailing || reserve.isDraining);
   return group.members.some(makesRoom) || awaitsFollower(run, group);
+}
+
+function hasExpiredKey({ leader }: Group): boolean {
+  return leader?.replica.keyspace.hasDue(leader.replica.clock.read()) === true;
 }
 
 /** No majority can commit without a member that delays appends until its log has room. */

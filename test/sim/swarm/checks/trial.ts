@@ -71,13 +71,14 @@ export class Trial {
     return [...(this.context.earlier ?? []), this.words];
   }
 
-  /** Whether it writes, or may wait for a write: one before it, or one that ends a lock or a move. */
+  /** Whether it writes, or may wait for a write: one before it, or one that ends a lock, a move or a TTL. */
   get needsLog(): boolean {
     const isRead = ([name]: Words): boolean =>
       this.node.server?.table.get(name.toLowerCase())?.flags.includes('readonly') === true;
     const { groups } = this.run.fleet;
     const isSharded = groups.length > 1 || groups.some(({ slots }) => slots !== null);
-    return isSharded || !this.commands.every(isRead);
+    if (isSharded || !this.commands.every(isRead)) return true;
+    return this.run.needs.awaitedExpiry(this.needed.groups, this.start, this.end);
   }
 
   get isMember(): boolean {

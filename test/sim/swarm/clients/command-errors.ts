@@ -36,7 +36,9 @@ const TOO_NEW = / needs feature level |^ERR .*Unknown Redis command called from 
 
 /** Whether the error is about a value, or one of the commands also gets it from an empty dataset. */
 export function isErrorOfCommand(error: string, commands: readonly Words[], now: number): boolean {
-  if (ABOUT_VALUES.test(error) || TOO_NEW.test(error)) return true;
+  // EXECABORT quotes an error without its `ERR`.
+  if ([error, `ERR ${error}`].some((text) => ABOUT_VALUES.test(text) || TOO_NEW.test(text)))
+    return true;
   const isWrong = (words: Words): boolean =>
     [new BalsaSide(2, now).call(words)]
       .flat(Number.POSITIVE_INFINITY)

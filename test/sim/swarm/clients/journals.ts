@@ -1,4 +1,4 @@
-/** Pipelines of writes that each append a token of their own, and of reads. `checks/journals.ts` judges them. */
+/** Pipelines of reads, and of writes that each append a unique token. `checks/journals.ts` judges them. */
 import type { Prng } from '../../../../src/base/prng.ts';
 import { isWrite, Journals, type Pipeline, type Read, type Write } from '../checks/journals.ts';
 import { Connection, type Words } from '../connection.ts';

@@ -65,6 +65,10 @@ export class BalsaSource extends Source {
     return pick(random, group?.nodes.filter(({ isVoter }) => isVoter) ?? [])?.address;
   }
 
+  override get hasStranger(): boolean {
+    return this.site.fleet.all.some(({ isForeign }) => isForeign);
+  }
+
   override isStrangerAt(address: Address | undefined): boolean {
     return this.site.fleet.all.some(
       (node) => node.isForeign && node.address.host === address?.host,

@@ -67,6 +67,11 @@ export abstract class Source {
   /** Writes until the run ends. */
   abstract work(random: Prng): Promise<unknown>;
 
+  /** Whether an unrelated cluster has taken over any of its addresses. */
+  get hasStranger(): boolean {
+    return false;
+  }
+
   /** Whether an unrelated cluster has taken this address over. */
   isStrangerAt(_address: Address | undefined): boolean {
     return false;

@@ -221,6 +221,8 @@ export class Standby implements Copy {
     const had = this.#last?.contents ?? null;
     for (const why of halts) {
       if (this.#halts.has(why) || this.#harmedAt >= source.ageOf(had)) continue;
+      // It cannot tell a stranger at a source's address from a source that has lost its files.
+      if (why.includes('as another cluster') && source.hasStranger) continue;
       const isAtLimit = source.run.reached.lentBytesIn([DATABASE - 1, DATABASE]);
       if (!(isAtLimit && why.includes('too large to copy'))) judgeHalt(source, NAME, had, why);
     }

@@ -42,7 +42,7 @@ function compact(run: Run, node: Node): Promise<unknown> {
   return run.ask(node, 'RAFT.DEBUG', 'COMPACT');
 }
 
-/** The others may compact their logs meanwhile, so that the node learns from a snapshot what it has missed. */
+/** The others may compact their logs meanwhile, so that the node catches up from a snapshot. */
 async function cutOff(run: Run, random: Prng, node: Node): Promise<unknown> {
   const mates = node.group?.nodes.filter((other) => other !== node) ?? [];
   // In a group of five, a leader and one follower can still talk, but are no majority.
