@@ -62,7 +62,7 @@ t.test('so does a stream with producers, until the target has level 5', async (t
   s.link(s.start(1, ['--raft.max-feature-level', '4']));
   s.pass(3000);
   const reply = s.call(s.leader(0), 'RAFT.SLOTS', 'MOVE', s.id(1), '0-4000');
-  t.match(JSON.stringify(reply), /written at feature level 5. Upgrade its nodes/);
+  t.match(JSON.stringify(reply), /If it is below feature level 5, upgrade its nodes/);
   t.equal(s.call(s.leader(0), 'XLEN', 'b'), 1);
 });
 

@@ -375,11 +375,9 @@ function timeIn(reply: Reply): number | null {
  */
 function explained(reply: Reply, typeLevel: FeatureLevel, ownLevel: FeatureLevel): Reply {
   if (ownLevel <= SECOND_LEVEL || !isError(reply) || reply.text !== MALFORMED.text) return reply;
-  const key =
+  const cause =
     typeLevel > SECOND_LEVEL
-      ? `whose type needs feature level ${typeLevel}`
-      : `that was written at feature level ${ownLevel}`;
-  return new ErrorReply(
-    `ERR it cannot store a key ${key}. Upgrade its nodes, and check raft.max-feature-level`,
-  );
+      ? `ERR it cannot store a key whose type needs feature level ${typeLevel}. Upgrade`
+      : `${reply.text}. If it is below feature level ${ownLevel}, upgrade`;
+  return new ErrorReply(`${cause} its nodes, and check raft.max-feature-level`);
 }

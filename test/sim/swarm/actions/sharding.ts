@@ -50,7 +50,7 @@ async function moveSome(run: Run, random: Prng, source?: Group, target?: Group):
   );
   if (error === '') run.count('slots moved', slots.length);
   if (error.includes('was cancelled')) run.count('moves cancelled');
-  if (/cannot store a key/.test(error) && levelIn(target) < levelIn(source)) return false;
+  if (/raft.max-feature-level/.test(error) && levelIn(target) < levelIn(source)) return false;
   const excuses = REFUSALS.find(([pattern]) => pattern.test(error))?.[1] ?? null;
   // A move may wait for others, and for a backup.
   if (excuses === null || !isAnswered || run.conditions.held(excuses, start)) return error === '';
