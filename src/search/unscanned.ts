@@ -31,7 +31,7 @@ export function lastUnscanned(keyspace: Keyspace, name: string, definition: stri
   return Math.max(definedAt(keyspace, name), keyspace.programs.version(ARRIVED + name) + 1);
 }
 
-/** A slot move has just written the key. */
+/** A slot move, or the commit of a prepared transaction, has just written the key. */
 export function noteArrival(
   keyspace: Keyspace,
   name: string,

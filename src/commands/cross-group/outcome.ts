@@ -9,8 +9,10 @@ import { EncodedReply, isError, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import type { CommandTable } from '../command-table.ts';
+import { stampsVersion } from '../definitions/stamps.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { sendApart } from '../feed/marks.ts';
+import { leaveOutPrepared } from '../search/moved-documents.ts';
 import { isBounded } from '../transactions/bounded.ts';
 import { answer, OUTCOME, type PartRequest } from './format.ts';
 import { storeKeys } from './loans.ts';
@@ -74,6 +76,8 @@ function commit(table: CommandTable, whole: RunContext, { call, words }: Outcome
       const result = part === null ? [] : runPrepared(whole, part, now);
       const stored = storeKeys(keyspace, Buffer.from(changes, 'latin1'));
       for (const { db, key } of stored) keyspace.database(db).noteIfMissing(key);
+      if (stampsVersion(keyspace) > lock.index)
+        leaveOutPrepared(keyspace, [...(part?.keys ?? []), ...stored], lock.index);
       // These writes have ended the tracking that began with the lock.
       whole.stopwatch?.lends?.([...stored, ...keysRead(part?.steps ?? [])]);
       return result;

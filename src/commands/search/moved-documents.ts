@@ -1,11 +1,12 @@
-/** Keeps the documents of indexes with SKIPINITIALSCAN the same when their slots move. */
+/** Keeps the documents of indexes with SKIPINITIALSCAN the same when a write reaches a group late. */
 
 import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { applyMovedKeys } from '../../keyspace/transfer/moved-keys.ts';
 import { indexesOf } from '../../search/contents/indexes.ts';
 import type { SearchIndex } from '../../search/contents/search-index.ts';
-import { isUnscanned, noteArrival } from '../../search/unscanned.ts';
+import { definedAt, isUnscanned, noteArrival } from '../../search/unscanned.ts';
+import type { KeyName } from '../cross-group/format.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { INDEX, namesOf } from './catalog.ts';
 
@@ -52,4 +53,25 @@ export function applyPiece(
       index.noteChange(key);
     }
   return true;
+}
+
+/**
+ * A transaction across groups has just written some of `keys`, which it had locked at entry `lockedAt`. It
+ * may have been acknowledged at any time since, so an index that was defined meanwhile leaves them out.
+ */
+export function leaveOutPrepared(
+  keyspace: Keyspace,
+  keys: readonly KeyName[],
+  lockedAt: number,
+): void {
+  for (const index of skippingIndexes(keyspace)) {
+    const definedIn = Math.floor(definedAt(keyspace, index.name));
+    if (definedIn < lockedAt || definedIn === keyspace.index) continue;
+    for (const { db, key } of keys) {
+      if (db !== 0 || !index.prefixes.covers(key) || !index.db.has(key)) continue;
+      if (index.db.stampOf(key) < keyspace.index) continue;
+      noteArrival(keyspace, index.name, key, true);
+      index.noteChange(key);
+    }
+  }
 }

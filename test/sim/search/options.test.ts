@@ -209,6 +209,24 @@ t.test('SKIPINITIALSCAN begins at its place in a transaction', async (t) => {
   t.same(say(client, 'FT.SEARCH i * NOCONTENT'), [1, 'b']);
 });
 
+t.test('SKIPINITIALSCAN leaves out an earlier transaction that a group applies late', async (t) => {
+  const { s, connect, ledger, until } = threeGroups(1, [1, 1, 1]);
+  const [client, writer] = [connect(), s.leader(1)];
+  for (const line of ['MULTI', 'HSET c g x', 'HSET a g x', 'EXEC']) client.send(...words(line));
+  until(() => ledger(2).decisions.size > 0);
+  writer.crash('power');
+  t.same([1, 2, 3, 4].map(() => client.next()).at(-1), [1, 1]);
+  // Without its coordinator, the writer learns the outcome only when it asks.
+  s.leader(0).crash('power');
+  const admin = connect(s.leader(2));
+  t.equal(say(admin, 'FT.CREATE i SKIPINITIALSCAN SCHEMA g TAG'), 'OK');
+  writer.restart();
+  s.groups[0].nodes[0].restart();
+  s.pass(10_000);
+  t.same(say(admin, 'FT.SEARCH i * NOCONTENT'), [0]);
+  t.same(say(admin, 'HSET c g y', 'FT.SEARCH i * NOCONTENT'), [1, 'c']);
+});
+
 t.test('SKIPINITIALSCAN has the same documents after moves, snapshots and restarts', async (t) => {
   const { s, connect, until } = threeGroups(8, [1, 1, 3]);
   const client = connect(s.leader(1));
