@@ -68,6 +68,7 @@ export class AllNodes {
   readonly #servers: Map<string, RequestServer<unknown>> = new Map();
   /** Not those of `groups.calls`: slot moves must not wait behind these requests. */
   readonly #clients: Map<string, GroupClient> = new Map();
+  #hasStarted = false;
 
   constructor(host: AllNodesHost) {
     this.#host = host;
@@ -127,9 +128,23 @@ export class AllNodes {
 
   /** Whether this is a lone server. A node that is starting or joining does not know its peers yet. */
   get isAlone(): boolean {
-    const { node, status } = this.#host;
+    const { node, status, groups } = this.#host;
     if (node.member === null) return node.state === 'uninitialized';
+    const { view, isAwaited, hasCaughtUp } = groups.store;
+    if (isAwaited || (view !== null && !hasCaughtUp)) return false;
     return status.peers.members.length === 1 && this.otherGroups.length === 0;
+  }
+
+  /**
+   * Whether a request would miss nodes that work. After its start, a node has an old slot map or none, and
+   * takes a member for down until it has tried to connect.
+   */
+  get isStarting(): boolean {
+    const { node, groups } = this.#host;
+    this.#hasStarted ||=
+      groups.store.hasCaughtUp &&
+      [...(node.member?.peers.all() ?? [])].every((link) => link.connects + link.connectErrors > 0);
+    return !this.#hasStarted;
   }
 
   /** Asks every node but this one. */

@@ -101,10 +101,13 @@ export class SpreadCommands {
     };
   }
 
-  /** A node that is cut off would answer for itself alone. */
+  /** A node that is starting or cut off would answer for itself alone. */
   outageFor(command: LocalCommand, args: Args): ErrorReply | null {
-    if (!MERGES.has(command.name) || command.name === 'client|unpause') return null;
-    return this.#host.facts.clusterIsHealthy || this.#staysHere(command, args) ? null : NO_LEADER;
+    if (!MERGES.has(command.name) || this.#staysHere(command, args)) return null;
+    if (this.#nodes.isStarting) return NO_LEADER;
+    return this.#host.facts.clusterIsHealthy || command.name === 'client|unpause'
+      ? null
+      : NO_LEADER;
   }
 
   #staysHere(command: LocalCommand, args: Args): boolean {

@@ -221,6 +221,33 @@ t.test('a member that has yet to start does not take itself for a lone server', 
   t.ok(victim.isClosed);
 });
 
+for (const size of [1, 3]) {
+  t.test(`a restarted member of a group of ${size} reaches all nodes or none`, async (t) => {
+    const s = sharded(1, [size, 1], STANDALONE);
+    const { nodes } = s.groups[0];
+    const node = nodes.find((one) => one !== s.leader(0)) ?? nodes[0];
+    const connect = (one) => new PlainClient(s.simulation, one);
+    const others = [...nodes.filter((one) => one !== node), s.leader(1)];
+    const control = connect(s.leader(1));
+    control.call('ACL', 'SETUSER', 'u', 'on', '>p', '~*', '+@all');
+    connect(node).call('SAVE');
+    for (const delay of [1, 3, 10, 100]) {
+      const victims = others.map(connect);
+      for (const victim of victims) victim.call('AUTH', 'u', 'p');
+      node.crash('kill');
+      node.restart();
+      s.pass(delay);
+      const [admin, killer] = [connect(node), connect(node)];
+      admin.send('CONFIG', 'SET', 'timeout', 100 + delay);
+      killer.send('CLIENT', 'KILL', 'USER', 'u');
+      s.pass(5000);
+      const isSet = control.call('CONFIG', 'GET', 'timeout')[1] === `${100 + delay}`;
+      t.match(admin.next(), isSet ? /^OK/ : /^-LOADING/);
+      t.equal(killer.next(), victims.length, `after ${delay} ms`);
+    }
+  });
+}
+
 t.test('an edit counts although its node was stopped right after CONFIG SET', async (t) => {
   for (const role of ['leader', 'follower']) {
     const { leader, followers, connect, pass } = group(3);
