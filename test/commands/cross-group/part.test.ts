@@ -1,6 +1,8 @@
 import t from 'tap';
 import { encodeHead, PART_READ, PART_WRITE } from '../../../src/commands/cross-group/format.ts';
 import { wholeTable } from '../../../src/commands/whole-table.ts';
+import { slotOfKey } from '../../../src/slots/key-slot.ts';
+import { held, slots, stateWith } from '../../slots/fixture.ts';
 import { Harness } from '../harness.ts';
 
 const table = wholeTable();
@@ -52,4 +54,33 @@ t.test('one failing check refuses the whole part', async (t) => {
   t.same([decide('exists x', 'exists a'), decide('exists x', 'llen a')], ['refused', 'refused']);
   t.equal(node.call('EXISTS', 'new'), 0);
   t.same([decide('exists x', 'exists y'), node.call('EXISTS', 'new')], ['ok', 1]);
+});
+
+/** The group has released the slot of `key`, and has yet to hear that the target has taken it. */
+function release({ keyspace }, key: string) {
+  const departure = { target: 'a', slots: [slots(slotOfKey(key), slotOfKey(key))], clock: 0 };
+  keyspace.setSlots(stateWith({ ranges: [held('b', 0, 16_383)], departure }));
+}
+
+t.test('no part runs on a slot that its group has released', async (t) => {
+  const { node, part, since } = group();
+  release(node, 'a');
+  const heads = [
+    { call: 'read', isShared: true },
+    { call: 'decide', id: '1:1:1', since },
+    { call: 'prepare', id: '1:1:2', home: 'a' },
+  ];
+  const statuses = (key) => heads.map((head) => part(head, [`get ${key}`]));
+  t.same([statuses('a'), statuses('b')], [Array(3).fill('moved'), Array(3).fill('ok')]);
+});
+
+t.test('a chained write that has not run stops the rest of its chain', async (t) => {
+  for (const status of ['moved', 'busy']) {
+    const { node, part, since } = group();
+    release(node, status === 'moved' ? 'a' : 'c');
+    part({ call: 'prepare', id: '1:1:9', home: 'a' }, ['set a 5']);
+    const write = (key) =>
+      part({ call: 'decide', id: '1:1:1', since, isChained: true }, [`incr ${key}`]);
+    t.same([write('a'), write('b'), node.call('GET', 'b')], [status, 'fenced', '2']);
+  }
 });

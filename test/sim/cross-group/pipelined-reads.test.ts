@@ -1,4 +1,4 @@
-/** A lock that comes between a read and a later write of the same connection fails neither. */
+/** Reads in pipelines, while locks and other clients' writes come between them. */
 import t from 'tap';
 import { threeGroups } from './three-groups.ts';
 
@@ -15,4 +15,27 @@ t.test('reads ahead of writes to another slot are answered', async (t) => {
   }
   s.pass(2000);
   t.same([client.heard.length, [...new Set(client.heard)]], [rounds, ['0', 'OK']]);
+});
+
+t.test('a later read of a pipeline sees no older state than an earlier one', async (t) => {
+  const { s, connect } = threeGroups(1, [1, 1, 1]);
+  const [near, far] = [s.leader(0), s.leader(2)];
+  const [reader, writesNear, writesFar] = [connect(near), connect(near), connect(far)];
+  const reads = ['a', 'b', 'a', 'b', 'a', 'b'].map((key) => ['GET', key]);
+  reader.call('MSET', 'a', 'old', 'b', 'old');
+  reader.pipeline(reads);
+  const { network } = s.simulation;
+  network.setLatency(near.machine.name, far.machine.name, {
+    ...network.options.latency,
+    minimum: 200,
+  });
+  reader.sendAll(reads);
+  // Both writes fall between the answers of the two groups.
+  s.pass(50);
+  writesNear.call('SET', 'b', 'new');
+  writesFar.call('SET', 'a', 'new');
+  t.same(
+    reads.map(() => reader.next()),
+    Array(6).fill('new'),
+  );
 });

@@ -71,9 +71,11 @@ t.test('a batch that is given up never decides, tries again or answers', async (
 
 t.test('a write cannot be given up while it is being decided, and a read always can', async (t) => {
   scriptTransactions(t);
-  const { batch, next } = started(WRITES);
-  t.same([next(), batch.giveUp()], ['decide', false]);
-  t.same([next(AGAIN), batch.giveUp()], ['prepare', true]);
+  for (const lines of [WRITES, IN_ONE_GROUP]) {
+    const { batch, next } = started(lines);
+    t.same([next(), batch.giveUp()], ['decide', false]);
+    t.same([next(AGAIN), batch.giveUp()], ['prepare', true]);
+  }
   const read = started(READS, { isPersistent: true });
   t.same([read.next(), read.batch.giveUp()], ['decide', true]);
 });
