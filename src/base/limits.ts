@@ -29,6 +29,8 @@ export interface Limits {
   readonly unappliedCommands: number;
   /** The time of a turn that snapshots, expiry, eviction, indexing and moves share. */
   readonly backgroundMicroseconds: number;
+  /** A piece of a slot move grows by so many bytes at a time, up to four times. */
+  readonly moveStepBytes: number;
   /** Milliseconds for which a command of the standalone port waits out an outage. */
   readonly outageHold: number;
 }
@@ -52,5 +54,6 @@ export const LIMITS: Limits = {
   turnMicroseconds: 2000,
   unappliedCommands: 65_536,
   backgroundMicroseconds: 2000,
+  moveStepBytes: 64 * 1024,
   outageHold: 60_000,
 };

@@ -26,6 +26,7 @@ const SMALL: Readonly<Partial<Record<keyof Limits, readonly number[]>>> = {
   unappliedCommands: [2, 8],
   backgroundMicroseconds: [1, 100],
   unpacedEntries: [1, 4],
+  moveStepBytes: [50, 1000],
 };
 
 /** Half of the scenarios lower some limits. The room for replies matters only to a client with large ones. */

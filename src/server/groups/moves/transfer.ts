@@ -1,4 +1,5 @@
 import { type FeatureLevel, SECOND_LEVEL } from '../../../base/feature-level.ts';
+import { LIMITS } from '../../../base/limits.ts';
 import { isTransient } from '../../../client/errors.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
 import { ancestryOf, missedMoves } from '../../../commands/feed/ancestry.ts';
@@ -23,9 +24,7 @@ import { clockSkewText, TOO_OLD_FOR_AUTOMATIC_RULES, TOO_OLD_FOR_RULES } from '.
 import { OutgoingKeys } from './outgoing-keys.ts';
 
 /** A piece grows in steps while the turn has time. The target applies it without a pause. */
-const STEP_BYTES = 64 * 1024;
 const MAX_STEPS = 4;
-const PIECE_BYTES = MAX_STEPS * STEP_BYTES;
 /** A piece that was cut short counts as a fraction. */
 const MAX_PIECES_IN_FLIGHT = 3;
 /** Milliseconds after which slots are released although their clients write faster than they are copied. */
@@ -191,10 +190,12 @@ export class Transfer {
 
   /** Returns what the piece counts among those in flight. */
   #fill(keys: MovedKeys, slice: Slice): number {
+    const { moveStepBytes } = LIMITS;
     for (let steps = 1; ; steps++) {
-      this.#hasCaughtUp = this.#keys.fill(keys, keys.size + STEP_BYTES);
-      if (this.#hasCaughtUp || steps === MAX_STEPS || keys.size >= PIECE_BYTES) return 1;
-      if (!slice.hasTime) return Math.max(steps, Math.floor(keys.size / STEP_BYTES)) / MAX_STEPS;
+      this.#hasCaughtUp = this.#keys.fill(keys, keys.size + moveStepBytes);
+      if (this.#hasCaughtUp || steps === MAX_STEPS || keys.size >= MAX_STEPS * moveStepBytes)
+        return 1;
+      if (!slice.hasTime) return Math.max(steps, Math.floor(keys.size / moveStepBytes)) / MAX_STEPS;
     }
   }
 
