@@ -2,6 +2,7 @@
  * Tells the checks of this folder what the servers do, at the moment at which they do it. The probes only
  * listen: a run takes the same course without them.
  */
+import { PART_READ } from '../../../../src/commands/cross-group/format.ts';
 import { type Keyspace, PROGRAMS_INDEX } from '../../../../src/keyspace/keyspace.ts';
 import type { KeyObserver } from '../../../../src/keyspace/observer.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
@@ -111,6 +112,8 @@ export class Probes {
       const reply = run(pending, asView);
       const arrival = arrivals.get(pending);
       if (arrival !== undefined && !isError(reply)) check(arrival, pending);
+      if (pending.command.name === PART_READ && reply[0] === 'ok')
+        this.#transactions.checkUnchanged(node.group, node.replica.keyspace, pending.request);
       return reply;
     };
   }

@@ -1,4 +1,5 @@
 /** The rules of src/slots/commit/SPEC.md, checked over the logs of all groups as they are applied. */
+import type { PartRequest } from '../../../../src/commands/cross-group/format.ts';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
 import type { KeyChange } from '../../../../src/keyspace/observer.ts';
 import type { Lock } from '../../../../src/slots/commit/ledger.ts';
@@ -35,6 +36,8 @@ interface Decided {
 /** From this feature level on, locks hold back expiry, and shared ones hold back eviction too. */
 const PINNING_LEVEL = 4;
 
+/** The id in the head of a part. */
+const PART = /\r\n\[\d+,"([^"]+)"/;
 const INQUIRY = /\r\ninquire\r\n\$\d+\r\n(\S+)\r\n$/;
 
 /** Whether the clock or a lack of memory makes this change, and not a command. */
@@ -52,9 +55,13 @@ export class Transactions {
   readonly #views: Map<Group, View> = new Map();
   /** For each group, how many locks and decisions it had after each entry. */
   readonly #sizes: Map<Group, Map<number, string>> = new Map();
+  /** For each group, the last entry whose command has changed a key. */
+  readonly #changedAt: Map<Group, Map<string, number>> = new Map();
   /** The transactions that their homes have committed. */
   readonly #decided: Map<string, Decided> = new Map();
   readonly #mustAbort: Set<string> = new Set();
+  /** The transactions with a shared lock that has ended, or that a timeout would end, and its group. */
+  readonly #unprotected: Map<string, Group> = new Map();
 
   constructor(run: Run) {
     this.#run = run;
@@ -69,7 +76,17 @@ export class Transactions {
     })?.id;
   }
 
+  /** Parts of a read without locks fit together only if no key has changed since the read began. */
+  checkUnchanged(group: Group, { index }: Keyspace, { head, keys }: PartRequest): void {
+    for (const { db, key } of head.id === '' ? keys : []) {
+      const at = this.#changedAt.get(group)?.get(`${db} ${key}`);
+      if (at > head.since && at <= index)
+        this.#fail(group, `reads ${key} as of entry ${head.since}, but entry ${at} has changed it`);
+    }
+  }
+
   forget(group: Group): void {
+    this.#changedAt.delete(group);
     this.#views.delete(group);
     this.#sizes.delete(group);
   }
@@ -94,6 +111,9 @@ export class Transactions {
       decisions: new Set(decisions.keys()),
     };
     this.#views.set(group, view);
+    if (!this.#changedAt.has(group)) this.#changedAt.set(group, new Map());
+    for (const { db, key, how } of entry.changes)
+      if (!isBackground(how)) this.#changedAt.get(group).set(`${db} ${key}`, entry.index);
     if (before?.index !== entry.index - 1) return;
     for (const lock of before.locks.values()) this.#checkHeld(group, keyspace, lock, entry);
     for (const lock of locks.values())
@@ -103,6 +123,10 @@ export class Transactions {
     for (const { id, writers } of decisions.values())
       if (!before.decisions.has(id) && !writers.includes(group.id))
         this.#decide(group, id, writers);
+    if (entry.changes.some(({ how }) => !isBackground(how))) this.#checkProtected(group, entry);
+    for (const { id, home, isShared, isRead } of [...before.locks.values(), ...locks.values()])
+      if (isShared && home !== group.id && (isRead || !locks.has(id)))
+        this.#unprotected.set(id, group);
     for (const lock of before.locks.values())
       if (!locks.has(lock.id)) this.#checkOutcome(group, lock, entry);
     this.#checkInquiry(group, keyspace, entry);
@@ -147,6 +171,17 @@ export class Transactions {
     const absent = writers.find((writer) => !this.#holds(writer, id));
     if (absent !== undefined)
       this.#fail(home, `commits ${id}, which group ${absent} has not locked`);
+  }
+
+  /** What a write has read in another group must stay as it is until the write has committed. */
+  #checkProtected(home: Group, { text }: Applied): void {
+    const [, id] = this.#unprotected.size > 0 ? (PART.exec(text()) ?? []) : [];
+    const reader = this.#unprotected.get(id);
+    if (reader !== undefined)
+      this.#fail(
+        home,
+        `commits ${id}, although group ${reader.name} need not keep what it has read`,
+      );
   }
 
   #checkOutcome(group: Group, { id, home, isShared }: Lock, { text }: Applied): void {

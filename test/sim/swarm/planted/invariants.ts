@@ -1,4 +1,5 @@
 /** Bugs that the invariants must catch at once, without the rare faults that would show them to a client. */
+import { ReadableDatabase } from '../../../../src/keyspace/readable-database.ts';
 import { Raft } from '../../../../src/raft/raft.ts';
 import { RaftState } from '../../../../src/raft/state.ts';
 import { LogStore } from '../../../../src/replica/log-store.ts';
@@ -82,6 +83,17 @@ export const INVARIANT_BUGS: Bugs = {
     caught: caught(
       BANK,
       '(locks a slot for both|under the lock|without the committed transaction)',
+    ),
+  },
+  'changes-unnoticed': {
+    method: [ReadableDatabase, 'lastChange', () => 0],
+    caught: caught(BANK, 'as of entry \\d+, but entry \\d+ has changed it'),
+  },
+  'shared-locks-time-out': {
+    method: [Ledger, 'lock', (original, lock) => original({ ...lock, isRead: lock.isShared })],
+    caught: caught(
+      { ...BANK, clients: ['cross-leases', 'cross-families'] },
+      'need not keep what it has read',
     ),
   },
   'no-fence': {
