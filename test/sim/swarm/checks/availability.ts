@@ -257,7 +257,7 @@ export class Availability {
       this.#lives.set(node, machine.lives);
     }
     const leaders = groups.flatMap(({ leader }) => leader ?? []);
-    const isCutOff = (a: Node): boolean => leaders.some((b) => !this.#areLinked(a, b));
+    const isCutOff = (a: Node): boolean => leaders.some((b) => !this.areLinked(a, b));
     this.#states.observe('leaders', leaders.some(isCutOff));
     const isCopySlow = [...this.#impaired, ...this.#slow, ...this.#distant].some(({ server }) =>
       server?.replication.replicas.list().some(({ state }) => state === 'wait_bgsave'),
@@ -284,7 +284,7 @@ export class Availability {
     return hasMap && isSound(replica) && !server.isStopping && isLinkedToLeader(node);
   }
 
-  #areLinked(a: Node, b: Node): boolean {
+  areLinked(a: Node, b: Node): boolean {
     const { network } = this.#run.simulation;
     return a === b || !(network.isCut(a.name, b.name) || network.isCut(b.name, a.name));
   }
@@ -310,7 +310,7 @@ export class Availability {
         node.replica.raft.configuration.members.filter(({ voting }) => voting),
       ].every((voters) => {
         const reached = voters.filter(
-          ({ id }) => hosts.has(id) && this.#areLinked(node, hosts.get(id)),
+          ({ id }) => hosts.has(id) && this.areLinked(node, hosts.get(id)),
         );
         return 2 * reached.length > voters.length;
       });
@@ -341,7 +341,7 @@ export class Availability {
     const targets = leader === undefined ? candidates : [leader];
     for (const node of nodes) {
       const path = pathOf(node, group);
-      const isInReach = targets.length > 0 && targets.every((one) => this.#areLinked(node, one));
+      const isInReach = targets.length > 0 && targets.every((one) => this.areLinked(node, one));
       this.#failovers.observe(path, !isInReach || !isSteady || this.#outages.isObserved(node.name));
       this.#failovers.observe(`slow ${path}`, isSlow || this.#slow.includes(node));
       this.#states.observe(`distant ${path}`, isDistant || this.#distant.includes(node));

@@ -5,6 +5,7 @@ import { SNAPSHOTS_FAIL } from '../../../../src/replica/space/verdict.ts';
 import { Catalog } from '../../../../src/server/groups/definitions/recipient.ts';
 import type { Lock } from '../../../../src/slots/commit/ledger.ts';
 import { rangeAt } from '../../../../src/slots/ranges.ts';
+import type { Departure } from '../../../../src/slots/state.ts';
 import { SCRIPTS } from '../clients/family-scripts.ts';
 import type { Result, Words } from '../connection.ts';
 import type { Group, Node } from '../fleet.ts';
@@ -30,6 +31,7 @@ const NOTHING: Needed = {
   isForAllSlots: false,
   lacksHolder: false,
   isInDoubt: false,
+  isBetweenGroups: false,
   lacksRoom: false,
 };
 /** Milliseconds in which the nodes hear of a slot's new group. */
@@ -53,6 +55,8 @@ export interface Needed {
   readonly lacksHolder: boolean;
   /** One of their slots was locked by a transaction whose deciding group could not be asked. */
   readonly isInDoubt: boolean;
+  /** One of their slots was released, and its source's leader could not reach the target's. */
+  readonly isBetweenGroups: boolean;
   /** A member of the group of one of their slots was short of memory or disk space. */
   readonly lacksRoom: boolean;
 }
@@ -105,6 +109,8 @@ export class Needs {
     for (const group of this.#groups)
       this.#periods.observe(`all ${group.clusterId}`, known.includes(group));
     this.#periods.observe('all locked', locks.length > 0);
+    const stalled = groups.flatMap((group) => stalledDeparture(this.#run, group) ?? []);
+    this.#periods.observe('all between', stalled.length > 0);
     for (const slot of SLOTS) {
       const ids = groups.flatMap((group) => partiesTo(group, slot));
       const covers = ({ slots }: Lock): boolean => slots === 'all' || slots.includes(slot);
@@ -115,6 +121,10 @@ export class Needs {
       }
       this.#periods.observe(`${slot} unserved`, !groups.some((group) => group.serves(slot)));
       this.#periods.observe(`${slot} locked`, locks.some(covers));
+      this.#periods.observe(
+        `${slot} between`,
+        stalled.some(({ slots }) => rangeAt(slots, slot)),
+      );
     }
     for (const group of groups) {
       const own = group.leader?.replica?.keyspace.crossGroup.ledger.locks;
@@ -198,6 +208,7 @@ export class Needs {
       isForAllSlots,
       lacksHolder,
       isInDoubt,
+      isBetweenGroups: ofSlots('between'),
       lacksRoom,
     };
   }
@@ -233,6 +244,15 @@ function partiesTo(group: Group, slot: number): string[] {
   const isLeaving = departure && rangeAt(departure.slots, slot);
   // A group that has not heard of a move yet asks the former holder.
   return [slots.holder(slot) ?? '', ...(isLeaving ? [departure.target] : [])];
+}
+
+function stalledDeparture(
+  { availability, fleet }: Run,
+  { slots, leader }: Group,
+): Departure | null {
+  const departure = slots?.state.departure ?? null;
+  const target = fleet.groups.find(({ id }) => id === departure?.target)?.leader;
+  return leader && target && !availability.areLinked(leader, target) ? departure : null;
 }
 
 /** A leader that holds writes without being at work on its own files waits for somebody else, wrongly. */

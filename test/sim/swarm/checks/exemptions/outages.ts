@@ -47,6 +47,13 @@ export const OUTAGES: readonly Exemption[] = [
     applies: (trial) => trial.run.availability.lackedSlotMap(trial),
   },
   {
+    name: 'write in doubt at a stopped log',
+    reason:
+      'Nor can it learn the outcome of a write that a failover has interrupted (docs/persistence.md).',
+    errors: UNSERVED,
+    applies: (trial) => trial.run.availability.hadStoppedLog(trial) && trial.lacksOwnLeader,
+  },
+  {
     name: 'directory login at a stopped log',
     reason: 'Such a node cannot learn the user that a login through LDAP writes, either.',
     errors: UNSERVED,
@@ -123,6 +130,13 @@ export const OUTAGES: readonly Exemption[] = [
       'A slot was locked for a write whose deciding group went down, and only that knows the outcome.',
     errors: UNSERVED,
     applies: (trial) => trial.held('outage', 'no-holder') && trial.needed.isInDoubt,
+  },
+  {
+    name: 'hand-over across a cut link',
+    reason:
+      'The target may have taken the released slot, and cannot be asked (docs/sharding-reference.md).',
+    errors: UNSERVED,
+    applies: ({ needed }) => needed.isBetweenGroups,
   },
   {
     name: 'locks over a slow link',
