@@ -76,7 +76,12 @@ for (const [name, area] of Object.entries(AREAS)) {
   const killed = mutants.length - survivors.length;
   rows.set(name, [mutants.length, killed, survivors.length - unlisted.length, unlisted.length]);
 }
-if (rows.size === 0) throw new Error(`No area or mutated source matches '${only}'`);
+if (rows.size === 0) {
+  console.error(
+    `No area or mutated source matches '${only}'. The areas are: ${Object.keys(AREAS).join(', ')}`,
+  );
+  process.exit(2);
+}
 const mutated = Object.values(AREAS).flatMap(sourcesOf);
 for (const { file, name } of entries.filter(({ file }) => !mutated.includes(file)))
   problems.push(`STALE in ${LIST}: ${file}  ${name}`);

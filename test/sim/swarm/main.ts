@@ -26,6 +26,24 @@ const { values } = parseArgs({
   },
 });
 
+function refuse(text: string): never {
+  writeSync(2, `${text}\n`);
+  return process.exit(2);
+}
+
+/** Reads an option's value, and refuses it in one line if that throws. */
+function checked<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    return refuse(error.message);
+  }
+}
+
+for (const name of ['copies', 'log', 'shrink', 'keep-going'] as const)
+  if (!/^(yes|no)$/.test(values[name]))
+    refuse(`${name.toUpperCase().replace('-', '_')} must be yes or no, not '${values[name]}'`);
+
 // Each seed runs other code, so V8 would spend a third of the time on optimizing.
 setCompilerFlags({ ...USUAL_FLAGS, budget: 20_000, checks: 60, small: 0, inlining: 200 });
 // Sources must be patched before the server is loaded.
@@ -37,7 +55,7 @@ const { kindOf, shrink } = await import('./shrink.ts');
 const { replaceMethod } = await import('./planted/bug.ts');
 const { bugNamed } = await import('./planted/bugs.ts');
 
-const bug = values.planted === undefined ? {} : bugNamed(values.planted);
+const bug = values.planted === undefined ? {} : checked(() => bugNamed(values.planted));
 const plant = bug.node;
 replaceMethod(bug);
 
@@ -48,8 +66,7 @@ function print(text: string): void {
 function numberOf(name: 'seed' | 'rounds' | 'minutes'): number {
   const value = Number(values[name]);
   if (value >= 0) return value;
-  writeSync(2, `${name.toUpperCase()} must be a number of at least 0, not '${values[name]}'\n`);
-  return process.exit(2);
+  return refuse(`${name.toUpperCase()} must be a number of at least 0, not '${values[name]}'`);
 }
 
 function cpuSeconds(): number {
@@ -80,11 +97,11 @@ async function report(scenario: Scenario, problem: Problem): Promise<void> {
 
 function* scenarios(): Iterable<Scenario> {
   if (values.scenario !== undefined) {
-    yield JSON.parse(readFileSync(values.scenario, 'utf8'));
+    yield checked(() => JSON.parse(readFileSync(values.scenario, 'utf8')));
     return;
   }
   const [first, rounds, seconds] = [numberOf('seed'), numberOf('rounds'), 60 * numberOf('minutes')];
-  const names = values.features?.split(',').map((name) => featureNamed(name).name);
+  const names = values.features?.split(',').map((name) => checked(() => featureNamed(name).name));
   const focus = { features: names, hasCopies: values.copies === 'yes' };
   print(`Seeds from ${first}`);
   for (let i = 0; i < rounds && cpuSeconds() < seconds; i++) yield drawScenario(first + i, focus);
