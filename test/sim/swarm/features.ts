@@ -143,6 +143,8 @@ export interface Theme {
   readonly isNarrow?: boolean;
   /** Whether its features have work in this shape. */
   readonly fits?: (shape: Shape) => boolean;
+  /** In place of the usual shapes. */
+  readonly shapes?: readonly Shape[];
 }
 
 const isSharded = ({ groups }: Shape): boolean => groups.length > 1;
@@ -151,18 +153,28 @@ export const THEMES: Readonly<Record<string, Theme>> = {
   consensus: {
     share: 0.2,
     isNarrow: true,
-    fits: ({ groups }) => groups.some((size) => size > 2),
+    shapes: [{ groups: [3] }, { groups: [3] }, { groups: [5] }],
     features: [
       ...[journals, readers, transactions, users],
-      ...[inElection, inFork, inTransfer, inWrite, stall, cut, lag, suspend],
+      ...[inElection, inFork, inTransfer, inWrite, stall, lag, suspend],
     ],
   },
   commit: {
     share: 0.2,
     isNarrow: true,
-    // Only a group that outlives its leader must finish a transaction while its clients still wait.
-    fits: (shape) => isSharded(shape) && shape.groups.every((size) => size > 1),
-    features: [journals, crossBank, crossPipelines, crossLeases, inTransaction, inMove, inWrite],
+    // Only a group that outlives its leader must finish a transaction while its clients still wait, and
+    // only with three groups can one writer have a commit that another lacks.
+    shapes: [{ groups: [2, 2] }, { groups: [3, 3] }, { groups: [2, 2, 2] }, { groups: [2, 2, 2] }],
+    features: [
+      journals,
+      crossBank,
+      crossPipelines,
+      crossLeases,
+      inTransaction,
+      inMove,
+      inWrite,
+      lag,
+    ],
   },
   repair: {
     share: 0.06,

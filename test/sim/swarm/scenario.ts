@@ -39,6 +39,23 @@ const START = 200;
 /** Longest time between two steps, in ms. */
 const MAX_GAP = 3000;
 
+interface Rhythm {
+  readonly count: (random: Prng) => number;
+  /** Milliseconds between two steps. */
+  readonly gap: (random: Prng) => number;
+}
+
+/** Many gaps are short, so that steps overlap. */
+const USUAL_RHYTHM: Rhythm = {
+  count: (random) => between(random, 4, MAX_STEPS),
+  gap: (random) => (random.chance(0.5) ? anyScale(random, 1, MAX_GAP) : random.below(MAX_GAP / 2)),
+};
+/** An aimed fault needs a cluster that works, so the last one should mostly be over. */
+const NARROW_RHYTHM: Rhythm = {
+  count: (random) => between(random, 8, 14),
+  gap: (random) => (random.chance(0.25) ? USUAL_RHYTHM.gap(random) : between(random, 700, 2200)),
+};
+
 /** The chance of a theme's features, and the factor for that of the others. */
 const USUAL_THEME = { own: 0.7, others: 0.3 };
 const NARROW_THEME = { own: 0.85, others: 0.08 };
@@ -61,10 +78,12 @@ export interface Focus {
 export function drawScenario(seed: number, focus: Focus = {}): Scenario {
   const random = new Prng(0x5a, seed);
   const theme = drawTheme(random);
-  const base = pick(random, SHAPES.filter(theme?.fits ?? (() => true)));
-  const hasGap = base.groups.length > 1 && base.peers === undefined && random.chance(0.15);
+  const base = pick(random, theme?.shapes ?? SHAPES.filter(theme?.fits ?? (() => true)));
+  const isNarrow = theme?.isNarrow === true;
+  const hasGap =
+    !isNarrow && base.groups.length > 1 && base.peers === undefined && random.chance(0.15);
   const shape: Shape = focus.shape ?? (hasGap ? { ...base, gap: true } : base);
-  const { own, others } = theme?.isNarrow ? NARROW_THEME : USUAL_THEME;
+  const { own, others } = isNarrow ? NARROW_THEME : USUAL_THEME;
   const some = (all: readonly Feature[], share: number): Feature[] =>
     all.filter((feature) => {
       const { name, chance } = feature;
@@ -88,6 +107,8 @@ export function drawScenario(seed: number, focus: Focus = {}): Scenario {
   // The settings may rule out the first choice.
   if (!clients.some((client) => forced.includes(client)))
     clients.push(...forced.filter(({ fits }) => fits === undefined).slice(0, 1));
+  // Narrow themes consist of faults, so the other seeds make up for that with actions.
+  const kinds = isNarrow ? [[...actions, ...faults]] : [actions, actions, faults];
   return {
     seed,
     shape,
@@ -96,7 +117,7 @@ export function drawScenario(seed: number, focus: Focus = {}): Scenario {
     settings,
     clients: weighted(clients).map(({ name }) => ({ name, seed: random.uint32() })),
     steps: [
-      ...drawSteps(random, [actions, faults].map(weighted)),
+      ...drawSteps(random, kinds.map(weighted), isNarrow ? NARROW_RHYTHM : USUAL_RHYTHM),
       ...drawSteps(random, [weighted(stepsOf(random, clients, focus))]),
     ].sort((a, b) => a.at - b.at),
     limits: focus.settings
@@ -137,13 +158,16 @@ function weighted(features: readonly Feature[]): Feature[] {
   return features.flatMap((feature) => new Array<Feature>(feature.weight ?? 1).fill(feature));
 }
 
-/** Many gaps are short, so that steps overlap. */
-function drawSteps(random: Prng, kinds: readonly (readonly Feature[])[]): Step[] {
+function drawSteps(
+  random: Prng,
+  kinds: readonly (readonly Feature[])[],
+  { count, gap } = USUAL_RHYTHM,
+): Step[] {
   const available = kinds.filter((features) => features.length > 0);
   if (available.length === 0) return [];
   let at = START;
-  const steps = Array.from({ length: between(random, 4, MAX_STEPS) }, () => {
-    at += random.chance(0.5) ? anyScale(random, 1, MAX_GAP) : random.below(MAX_GAP / 2);
+  const steps = Array.from({ length: count(random) }, () => {
+    at += gap(random);
     return { at, name: pick(random, pick(random, available)).name, seed: random.uint32() };
   });
   const background = [...new Set(available.flat())]

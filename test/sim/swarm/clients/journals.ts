@@ -14,8 +14,11 @@ import { finalRead, repeat } from './pace.ts';
 const MAX_PIPELINE = 12;
 /** Each pipeline has one of these shares of reads. */
 const READS = [0, 0, 0.3, 0.5, 1];
-/** Such a command in a log entry. A move carries tokens too, but not as commands. */
-const APPENDS = /APPEND\r\n\$\d+\r\n\S+journal\r\n\$\d+\r\n(\d+);/g;
+/** And one of these shares of its writes are scripts, which the standalone port sends in chains. */
+const SCRIPTS = [0, 0, 0, 0.5, 1];
+const SCRIPT = "return redis.call('APPEND', KEYS[1], ARGV[1])";
+/** The end of a write in a log entry. A move carries tokens too, but not as commands. */
+const APPENDS = /\r\n\S+journal\r\n\$\d+\r\n(\d+);/g;
 
 const newJournals = (): Journals => new Journals();
 
@@ -24,9 +27,9 @@ function noteOrder(run: Run, { changes, text }: Applied): void {
   for (const [, token] of text().matchAll(APPENDS)) run.state(newJournals).ran(Number(token));
 }
 
-function wordsOf(command: Write | Read): Words {
-  if (isWrite(command)) return ['APPEND', command.key, `${command.token};`];
-  return [command.keys.length > 1 ? 'MGET' : 'GET', ...command.keys];
+function wordsOf(command: Write | Read, asScript: boolean): Words {
+  if (!isWrite(command)) return [command.keys.length > 1 ? 'MGET' : 'GET', ...command.keys];
+  return [...(asScript ? ['EVAL', SCRIPT, '1'] : ['APPEND']), command.key, `${command.token};`];
 }
 
 export class JournalClient {
@@ -63,7 +66,9 @@ export class JournalClient {
       }
     }
     pipelines.push(pipeline);
-    const results = await this.connection.send(commands.map(wordsOf));
+    const scripts = pick(this.#random, SCRIPTS);
+    const words = commands.map((command) => wordsOf(command, this.#random.chance(scripts)));
+    const results = await this.connection.send(words);
     for (const [i, command] of commands.entries()) command.result = results[i];
   }
 

@@ -9,6 +9,8 @@ const RACE = 8;
 const LIVELY = 300;
 /** At other times their pauses are longer by this factor. */
 const QUIET = 5;
+/** With more clients than this, each of them rests longer at such times. */
+const CROWD = 10;
 
 /**
  * Repeats `round` until the run ends, with pauses of up to `pause` ms. Commands take most of the CPU time of
@@ -20,11 +22,13 @@ export async function repeat(
   pause: number,
   round: () => Promise<unknown>,
 ): Promise<void> {
+  const quiet = QUIET * Math.max(1, run.scenario.clients.length / CROWD);
   while (!run.isEnding) {
     if (run.now < run.quiet.until) await run.awaitActivity();
     await round();
     const since = run.now - run.stirredAt;
-    if (since > RACE) await run.rest(random.below(since < LIVELY ? pause : QUIET * pause));
+    if (since > RACE)
+      await run.rest(random.below(since < LIVELY ? pause : Math.round(quiet * pause)));
     await run.sleep(random.float() * (random.chance(0.5) ? RACE : 2 * pause));
   }
 }

@@ -5,86 +5,21 @@
 import type { Prng } from '../../../../src/base/prng.ts';
 import { move } from '../actions/sharding.ts';
 import { JournalClient, journals } from '../clients/journals.ts';
-import type { Words } from '../connection.ts';
+import { Connection, type Words } from '../connection.ts';
 import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
 import { slotOf, TAGS } from '../keys.ts';
-import { between, pick } from '../random.ts';
+import { anyScale, between, pick, shuffled } from '../random.ts';
 import type { Run } from '../run.ts';
 import { hasStandalonePort, levelOf } from '../settings.ts';
 import { slowSyncs } from './disks.ts';
-import { disconnect, separate } from './network.ts';
-import { keepDown, keepPaused } from './processes.ts';
+import { separate } from './network.ts';
+import { keepDown } from './processes.ts';
+import { LOOK, type Moment, PATIENCE, RESETS, SILENCES, strikeAt } from './strikes.ts';
 import { awaitGroupOf, hasSeveralNodes, hasSpareCopy } from './targets.ts';
 
-/** Milliseconds between two looks for a moment, and for which a fault waits for it. */
-const LOOK = 0.2;
-const PATIENCE = 3000;
 /** The most pipelines that are sent during one step's moves. */
 const MAX_ROUNDS = 20;
-
-/** Returns the nodes that have a part in a moment, or none if it has not come. */
-type Moment = () => readonly (Node | undefined)[];
-
-/** Some leave all leaders in place, some outlast an election or a lock, and a few outlast a proxied call. */
-function lasting(random: Prng): number {
-  if (random.chance(0.1)) return between(random, 10_500, 12_000);
-  return random.chance(0.5) ? between(random, 1, 300) : between(random, 1000, 4500);
-}
-
-/** The node starts again from a snapshot of this moment, or from its log. */
-async function crash(run: Run, random: Prng, node: Node): Promise<unknown> {
-  if (random.chance(0.3)) await compact(run, node);
-  return keepDown(run, random, [node], lasting(random));
-}
-
-function compact(run: Run, node: Node): Promise<unknown> {
-  return run.ask(node, 'RAFT.DEBUG', 'COMPACT');
-}
-
-/** The others may compact their logs meanwhile, so that the node catches up from a snapshot. */
-async function cutOff(run: Run, random: Prng, node: Node): Promise<unknown> {
-  const mates = node.group?.nodes.filter((other) => other !== node) ?? [];
-  // In a group of five, a leader and one follower can still talk, but are no majority.
-  const side = mates.length > 3 && random.chance(0.5) ? [node, pick(random, mates)] : [node];
-  const length = lasting(random);
-  const apart = separate(run, side, length, { isOneWay: random.chance(0.3) });
-  if (random.chance(0.4)) {
-    await run.hold(length / 2);
-    await Promise.all(mates.filter(({ isVoter }) => isVoter).map((mate) => compact(run, mate)));
-  }
-  return apart;
-}
-
-/** The next commit of its group takes longer than an election timeout, and no leader changes. */
-function delayCommit(run: Run, random: Prng, node: Node): Promise<unknown> {
-  const sync = between(random, 1100, 1600);
-  return Promise.all((node.group?.nodes ?? []).map((one) => slowSyncs(run, one, sync, 20)));
-}
-
-async function reset(run: Run, random: Prng, node: Node): Promise<void> {
-  const others = run.fleet.nodes.filter((other) => other !== node);
-  disconnect(run, node, others, pick(random, ['both', 'both', 'half-open']));
-}
-
-function pause(run: Run, random: Prng, node: Node): Promise<unknown> {
-  return keepPaused(run, [node], lasting(random));
-}
-
-const STRIKES = [crash, crash, cutOff, cutOff, reset, reset, pause, delayCommit];
-
-/** Waits for a moment, and strikes one of its nodes within the next millisecond. */
-async function strikeAt(run: Run, random: Prng, moment: Moment): Promise<boolean> {
-  run.stir();
-  const nodes = (): Node[] => moment().filter((node) => node?.machine.running);
-  await run.tasks.until(() => run.isCalming || nodes().length > 0, PATIENCE, LOOK);
-  const node = pick(random, nodes());
-  if (run.isCalming || node === undefined) return false;
-  await run.sleep(random.float() * pick(random, [0, 1]));
-  if (!node.machine.running) return false;
-  await pick(random, STRIKES)(run, random, node);
-  return true;
-}
 
 /** A node asks for votes, or has won and has yet to commit an entry. */
 function electionIn(group: Group, random: Prng): Moment {
@@ -141,9 +76,19 @@ export const inTransfer: Feature = {
   },
 };
 
+/** Sends the node a pipeline of writes that change nothing. */
+async function fillLog(run: Run, random: Prng, node: Node): Promise<void> {
+  const tag = TAGS.find((one) => node.group?.serves(slotOf(one)));
+  if (tag === undefined) return;
+  const connection = new Connection(run, random, { node });
+  const write = ['DEL', `${run.keys.prefix(tag)}absent`];
+  await connection.send(new Array(anyScale(random, 2, 20)).fill(write));
+  connection.close();
+}
+
 /**
- * A leader is cut off while its log grows. Its successor dies as soon as it has committed an entry, and the
- * first one returns: so the next election is between logs that have forked.
+ * A leader is cut off while its log grows. It returns as soon as its successor has committed an entry.
+ * Mostly the successor dies just then, so that the next election is between logs that have forked.
  */
 export const inFork: Feature = {
   name: 'aim-at-fork',
@@ -155,15 +100,26 @@ export const inFork: Feature = {
     const { leader } = group;
     const findSuccessor = (): Node | undefined =>
       group.nodes.find((node) => node !== leader && node.replica?.isEstablished);
-    const apart = separate(run, [leader], () =>
+    // In a group of five, one follower gets the leader's entries, which can still not be committed.
+    const [follower, ...others] = shuffled(random, group.nodes).filter((node) => node !== leader);
+    const side = others.length > 2 && random.chance(0.7) ? [leader, follower] : [leader];
+    const apart = separate(run, side, () =>
       run.tasks.until(() => run.isCalming || findSuccessor(), PATIENCE, LOOK),
     );
     run.stir();
+    // Its log is to get longer than that of its successor.
+    run.tasks.spawn(() => fillLog(run, random, leader));
     await apart;
     const successor = findSuccessor();
-    return (
-      successor !== undefined && keepDown(run, random, [successor], between(random, 1500, 3000))
-    );
+    if (successor === undefined) return false;
+    if (random.chance(0.25)) return true;
+    const loss = keepDown(run, random, [successor], between(random, 1500, 3000));
+    // Left alone, the node with the newer log would nearly always ask for votes first.
+    for (let left = random.below(4); left > 0; left--) {
+      await run.sleep(random.below(300));
+      await run.conditions.during('outage', () => run.ask(leader, 'RAFT.TIMEOUT_NOW'));
+    }
+    return loss;
   },
 };
 
@@ -186,12 +142,17 @@ export const inWrite: Feature = {
     const client = new JournalClient(run, random, node);
     await client.connection.call('PING');
     // With slow disks, it is still not committed when a broken link is open again.
-    const slow = random.chance(0.3) ? group.nodes : [];
+    const slow = random.chance(0.4) ? group.nodes : [];
     const syncs = slow.map((one) => slowSyncs(run, one, between(random, 150, 300), 600));
     const tags = TAGS.filter((tag) => group.serves(slotOf(tag)));
     const writing = client.send(0.4, tags.length > 0 ? tags.slice(0, 2) : TAGS);
-    const hasStruck = await strikeAt(run, random, () =>
-      group.leader?.replica.proposals.count > 0 ? [group.leader, node, node, ...slow] : [],
+    const moment: Moment = () =>
+      group.leader?.replica.proposals.count > 0 ? [group.leader, node, node] : [];
+    const hasStruck = await strikeAt(
+      run,
+      random,
+      moment,
+      slow.length > 0 && random.chance(0.6) ? RESETS : undefined,
     );
     await Promise.all([writing, ...syncs]);
     client.connection.close();
@@ -217,21 +178,18 @@ async function strikeTransaction(run: Run, random: Prng): Promise<boolean> {
   const writing = write().then(write);
   const isDecided = random.chance(0.5);
   const ledgerOf = (group?: Group) => group?.leader?.replica.keyspace.crossGroup.ledger;
-  const hasStruck = await strikeAt(run, random, () =>
+  const isSilenced = random.chance(0.25);
+  const moment: Moment = () =>
     fleet.groups.flatMap((group) =>
       [...(ledgerOf(group)?.locks.values() ?? [])].flatMap(({ id, home, isShared }) => {
         const decider = fleet.groups.find((one) => one.id === home && one !== group);
         if (isShared || ledgerOf(decider)?.decisions.has(id) !== isDecided) return [];
         // The next call goes to the home before the decision, and to the writer after it.
-        return [
-          coordinator,
-          group.leader,
-          decider.leader,
-          isDecided ? group.leader : decider.leader,
-        ];
+        const callee = isDecided ? group.leader : decider.leader;
+        return isSilenced ? [callee] : [coordinator, group.leader, decider.leader, callee];
       }),
-    ),
-  );
+    );
+  const hasStruck = await strikeAt(run, random, moment, isSilenced ? SILENCES : undefined);
   await writing;
   connection.close();
   return hasStruck;
