@@ -299,3 +299,28 @@ t.test(
     t.equal(s.call(target, 'DBSIZE'), 650);
   },
 );
+
+t.test('a deposed leader that applies its own release runs no read that came later', async (t) => {
+  const s = sharded(1, [3, 1], ['--raft.follower-reads', 'yes']);
+  const old = s.leader(0);
+  const mates = s.groups[0].nodes.filter((node) => node !== old).map(({ machine }) => machine.name);
+  const { network } = s.simulation;
+  s.must(old, 'SET', '{b}', 'old');
+  const { last } = replicaOf(old).raft;
+  startMove(s);
+  s.groups[0].until('the release is appended', () => replicaOf(old).raft.last > last);
+  // The others get the entry, and commit it under a new leader.
+  for (const mate of mates) network.cut(mate, old.machine.name);
+  s.groups[0].until('the target serves the slot', () => s.view(s.leader(1)).serves(SLOT));
+  s.must(s.leader(1), 'SET', '{b}', 'new');
+  // With a slow disk, it follows its successor for a while before it applies anything.
+  old.machine.disk.slowSyncs(300);
+  for (const mate of mates) network.heal(mate, old.machine.name);
+  const reads = Array.from({ length: 100 }, () => {
+    s.pass(20);
+    return new Pending(s.client(old), 'GET', '{b}');
+  });
+  s.pass(5000);
+  t.notMatch(JSON.stringify(reads.map(({ reply }) => reply)), /old/);
+  t.match(JSON.stringify(reads.at(-1).reply), /MOVED/);
+});

@@ -316,9 +316,12 @@ export class Transfer {
       this.#phase = 'released';
       this.advance();
     };
-    // They arrived before this entry was appended, so its commit confirms them.
-    const runReads = (): void =>
-      host.reads.runWaiting((slot) => rangeAt(slots, slot) !== undefined);
+    // Waiting reads arrived before this entry was appended, so its commit confirms them. A deposed leader
+    // holds no reads back, and may apply the entry long after its successor has committed it.
+    const runReads = (): void => {
+      if (this.#phase === 'releasing' && this.#setup.replica.isLeader)
+        host.reads.runWaiting((slot) => this.holds(slot));
+    };
     const rulesVersion = this.#placement?.version;
     store.change({ kind: 'release', target, slots, rulesVersion }, released, undefined, runReads);
   }
