@@ -5,10 +5,12 @@ import { asUnixMs } from '../../base/ids.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { Overspent } from '../../budget/budget.ts';
 import { Keyspace } from '../../keyspace/keyspace.ts';
+import { Stream } from '../../keyspace/stream/stream.ts';
 import { applyMovedKeys, MovedKeys } from '../../keyspace/transfer/moved-keys.ts';
 import { keyBytes } from '../../keyspace/weight.ts';
 import type { Timing } from '../../slots/commit/time.ts';
 import type { RunContext } from '../command.ts';
+import { mayHaveOlderGroups, needsAllGroupsText } from '../definitions/older-groups.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { filterOf } from '../scan-options.ts';
 import {
@@ -51,6 +53,16 @@ export function requireLendable(keyspace: Keyspace, bytes: number): void {
   throw new LoanTooLarge(
     `the command would copy at least ${bytes} bytes between groups, and the limit is ${limit}. ${KEEP_TOGETHER}`,
   );
+}
+
+/** Throws if a key has a stream with producers, and some group may be too old to read that. */
+export function requireReadable(keyspace: Keyspace, keys: readonly KeyName[]): void {
+  if (keys.length === 0 || !mayHaveOlderGroups(keyspace)) return;
+  for (const { db, key } of keys) {
+    const value = keyspace.database(db).peek(key);
+    if (value instanceof Stream && value.producers !== undefined)
+      throw new Overspent(needsAllGroupsText('copying a stream with producers between groups'));
+  }
 }
 
 /** Within a group RENAME needs no memory, but from another it brings a whole value. */
@@ -192,6 +204,7 @@ export function changesOf(
     if (keys.length === 0) continue;
     memory += memoryOf(keyspace, keys);
     requireLendable(keyspace, memory);
+    requireReadable(keyspace, keys);
     changes.set(
       loan.group,
       encodeKeys(keyspace, keys, -shiftOf(keyspace, loan, timing)).latin1Slice(),

@@ -38,6 +38,7 @@ import {
   memoryOf,
   renamesIntoFullGroup,
   requireLendable,
+  requireReadable,
   withLoans,
 } from './loans.ts';
 import { claimOf, keysRead, readPart, slotsOfPart } from './part-reader.ts';
@@ -191,6 +192,7 @@ function prepare(context: PartContext, admitted: Admitted, checked: Reply[]): Re
   const memory = memoryOf(keyspace, keys);
   if (memory > (head.maxLoan ?? memory)) return answer('refused', { reason: 'large' });
   requireLendable(keyspace, memory);
+  requireReadable(keyspace, keys);
   const steps = part.steps.slice(checked.length);
   const replies = checked.concat(
     isShared

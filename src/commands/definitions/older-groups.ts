@@ -19,12 +19,13 @@ export function sharedLevel(keyspace: Keyspace): FeatureLevel {
   return mayHaveOlderGroups(keyspace) ? FOURTH_LEVEL : keyspace.level;
 }
 
+export function needsAllGroupsText(what: string): string {
+  return `${what} needs feature level 5 in all groups. Upgrade the others, and check balsa-admin cluster status`;
+}
+
 /** Null: `what` may be used. */
 export function olderGroupsRefusal(keyspace: Keyspace, what: string): ErrorReply | null {
-  if (!mayHaveOlderGroups(keyspace)) return null;
-  return new ErrorReply(
-    `ERR ${what} needs feature level 5 in all groups. Upgrade the others, and check balsa-admin cluster status`,
-  );
+  return mayHaveOlderGroups(keyspace) ? new ErrorReply(`ERR ${needsAllGroupsText(what)}`) : null;
 }
 
 /** The level has just risen from `before`, and nothing is known of the other groups yet. */

@@ -6,6 +6,7 @@ import { following } from '../follow/followed.ts';
 import { ShardedCluster } from '../groups/sharded-cluster.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { pass, pipeline, scene } from '../scene.ts';
+import { PlainClient, STANDALONE } from '../standalone/plain-client.ts';
 import { nodesAgree, restartFromSnapshot, say } from './talk.ts';
 
 const LEVEL_2 = ['--raft.max-feature-level', '2'];
@@ -64,6 +65,21 @@ t.test('so does a stream with producers, until the target has level 5', async (t
   const reply = s.call(s.leader(0), 'RAFT.SLOTS', 'MOVE', s.id(1), '0-4000');
   t.match(JSON.stringify(reply), /If it is below feature level 5, upgrade its nodes/);
   t.equal(s.call(s.leader(0), 'XLEN', 'b'), 1);
+});
+
+t.test('nor does a command across groups carry such a stream to an older group', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 2 }), STANDALONE).form([1]);
+  s.must(s.leader(0), 'XADD', 'a', 'IDMP', 'shop', '1', '*', 'item', 'book');
+  s.link(s.start(1, ['--raft.max-feature-level', '4']));
+  s.pass(3000);
+  s.must(s.leader(0), 'RAFT.SLOTS', 'MOVE', s.id(1), '0-4000');
+  const client = new PlainClient(s.simulation, s.leader(0));
+  // The group with the larger values runs the command.
+  for (const size of [1, 100_000]) {
+    client.call('SET', 'b', 'x'.repeat(size));
+    t.match(client.call('RENAME', 'a', 'b'), /^-ERR copying a stream .* level 5 in all groups/);
+    t.same([client.call('XLEN', 'a'), client.call('STRLEN', 'b')], [1, size]);
+  }
 });
 
 t.test("a source's filter is followed, also past an item that it had no room for", async (t) => {
