@@ -1,3 +1,4 @@
+import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { Database } from '../../keyspace/database.ts';
 import type { Consumer, ConsumerGroup } from '../../keyspace/stream/group.ts';
 import { Stream } from '../../keyspace/stream/stream.ts';
@@ -57,6 +58,11 @@ export function noteRemoval({ keyspace, db }: RunContext, key: string, removed: 
 /** The time of the log entry in whole ms. */
 export function timeOf(context: RunContext): number {
   return Math.floor(context.now);
+}
+
+/** As in Redis, a limit of 0 also admits entries whose delivery was timed by a clock that is ahead. */
+export function leastIdleTime({ keyspace }: RunContext, minIdle: number): number {
+  return minIdle === 0 && keyspace.level >= FIFTH_LEVEL ? Number.NEGATIVE_INFINITY : minIdle;
 }
 
 /** Charges for going through the consumers, as one may have to be added. */

@@ -12,6 +12,7 @@ import {
   CONSUMER_CREATED,
   findConsumer,
   findGroup,
+  leastIdleTime,
   noteGroupChange,
   type StreamAndGroup,
   spendConsumer,
@@ -119,7 +120,8 @@ function choose(
 ): Chosen {
   const { budget } = context;
   const now = timeOf(context);
-  const { count, minIdle, justId } = request;
+  const { count, justId } = request;
+  const minIdle = leastIdleTime(context, request.minIdle);
   const alive: AliveEntry[] = [];
   const gone: StreamId[] = [];
   let next = MIN_ID;

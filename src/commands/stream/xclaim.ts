@@ -13,6 +13,7 @@ import {
   CONSUMER_CREATED,
   findConsumer,
   findGroup,
+  leastIdleTime,
   noteGroupChange,
   type StreamAndGroup,
   spendConsumer,
@@ -130,7 +131,8 @@ function runClaim(context: RunContext, request: ClaimRequest): Reply {
   const now = timeOf(context);
   const consumer = findConsumer(group, request.consumer, now);
   const time = deliveryTime(claim, now);
-  const claiming: Claiming = { stream, group, claim, consumer, now, time };
+  const minIdle = leastIdleTime(context, claim.minIdle);
+  const claiming: Claiming = { stream, group, claim, consumer, now, time, minIdle };
   const replies: Reply[] = [];
   let gone = 0;
   for (const id of claim.ids) {
@@ -159,11 +161,12 @@ interface Claiming extends StreamAndGroup {
   readonly consumer: Consumer;
   readonly now: number;
   readonly time: number;
+  readonly minIdle: number;
 }
 
 /** Claims one entry; undefined if it cannot be claimed, null if it is no longer pending. */
 function claimEntry(claiming: Claiming, id: StreamId): Reply | undefined {
-  const { stream, group, claim, consumer, now, time } = claiming;
+  const { stream, group, claim, consumer, now, time, minIdle } = claiming;
   const entry = stream.entries.find(id);
   if (entry === undefined) {
     // The entry was deleted, so no consumer can receive and acknowledge it.
@@ -171,7 +174,7 @@ function claimEntry(claiming: Claiming, id: StreamId): Reply | undefined {
   }
   const pending = group.find(id);
   if (pending === undefined && !claim.force) return undefined;
-  if (pending !== undefined && !isIdle(pending, now, claim.minIdle)) return undefined;
+  if (pending !== undefined && !isIdle(pending, now, minIdle)) return undefined;
   group.put(id, { consumer, time, count: countAfter(pending, claim) });
   consumer.activeTime = now;
   return claim.justId ? idReply(id) : entryReply(entry);

@@ -64,6 +64,22 @@ t.test('XREADGROUP CLAIM passes over deleted entries, and below level 5 drops th
   }
 });
 
+t.test(
+  'from level 5 on, an idle time of 0 claims what a clock that is ahead has delivered',
+  async (t) => {
+    for (const level of [4, 5]) {
+      const h = withIdle();
+      h.keyspace.level = level;
+      // A copy replays each XCLAIM at the time that it names.
+      h.now = asUnixMs(h.now - 1000);
+      const ids = level === 4 ? [] : ['2-0'];
+      t.same(h.call('XAUTOCLAIM', 's', 'g', 'b', '0', '2', 'JUSTID')[1], ids);
+      t.same(h.call('XCLAIM', 's', 'g', 'b', '1', '1', 'JUSTID'), []);
+      t.equal(h.call('XCLAIM', 's', 'g', 'b', '0', '1', 'JUSTID').length, ids.length);
+    }
+  },
+);
+
 t.test('XREADGROUP CLAIM does not matter for what the consumer has already', async (t) => {
   const h = withIdle();
   t.same(h.call('XREADGROUP', 'GROUP', 'g', 'b', 'CLAIM', '1', 'STREAMS', 's', '0'), [['s', []]]);
