@@ -48,6 +48,8 @@ export interface Result {
 export interface ConnectionOptions {
   /** It goes to this node only. */
   readonly node?: Node;
+  /** It sends nothing once its `node` belongs to another cluster. */
+  readonly shunsStrangers?: boolean;
   /** Whether it uses the standalone port, if there is one. Default: mostly, unless it has a `node`. */
   readonly isStandalone?: boolean;
   readonly push?: (message: PushReply) => void;
@@ -125,7 +127,8 @@ export class Connection {
   }
 
   get #isForeign(): boolean {
-    return this.#options.node?.isForeign ?? false;
+    const { node, shunsStrangers = false } = this.#options;
+    return !shunsStrangers && node?.isForeign === true;
   }
 
   /** Returns the command of the greeting that has failed. */

@@ -83,6 +83,12 @@ export class Node extends SimNode {
     return this.isVoter || replica?.member(replica.self)?.isReader === true;
   }
 
+  /** Its group has removed it. If it was cut off then, it may never hear of that. */
+  get isStray(): boolean {
+    const leader = this.group?.leader?.replica;
+    return this.hasJoined && leader !== undefined && leader.member(this.replica.self) === undefined;
+  }
+
   /** Its own membership, and the witnesses that it hosts. */
   get members(): Replica[] {
     if (!this.machine.running || this.server === null) return [];

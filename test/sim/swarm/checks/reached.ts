@@ -88,9 +88,12 @@ export class Reached {
     return this.#exceedLoan(({ key }) => needed.isForAllSlots || named.has(key), start);
   }
 
-  /** The same for the keys of some databases, since the run began. */
-  lentBytesIn(databases: readonly number[]): boolean {
-    return this.#exceedLoan(({ db }) => databases.includes(db), 0);
+  /** The same since the run began, for the keys of any one database, or of those that are used `together`. */
+  lentBytesOfCopy(together: readonly number[]): boolean {
+    const each = new Set([...this.#weighed.values()].map(({ db }) => db));
+    return [together, ...[...each].map((db) => [db])].some((databases) =>
+      this.#exceedLoan(({ db }) => databases.includes(db), 0),
+    );
   }
 
   #exceedLoan(counts: (one: Weighed) => boolean, since: number): boolean {

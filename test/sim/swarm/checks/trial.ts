@@ -82,7 +82,7 @@ export class Trial {
   }
 
   get isMember(): boolean {
-    return this.context.wasMember && this.node.hasJoined;
+    return this.context.wasMember && this.node.hasJoined && !this.node.isStray;
   }
 
   get redirects(): boolean {

@@ -43,7 +43,7 @@ export class JournalClient {
   constructor(run: Run, random: Prng, node?: Node) {
     const { scenario } = run;
     const isStandalone = hasStandalonePort(scenario) && (node !== undefined || random.chance(0.8));
-    this.connection = new Connection(run, random, { node, isStandalone });
+    this.connection = new Connection(run, random, { node, isStandalone, shunsStrangers: true });
     this.#run = run;
     this.#random = random;
     this.#crossesSlots = isStandalone && levelOf(scenario) > 2;

@@ -116,7 +116,9 @@ export const sentinel: Feature = {
   async check(run) {
     for (const [node, subscriber] of run.state(newSubscribers)) {
       const isRight = (): boolean =>
-        !subscriber.isCurrent || [null, node.group?.leader?.at].includes(subscriber.master);
+        !subscriber.isCurrent ||
+        node.isStray ||
+        [null, node.group?.leader?.at].includes(subscriber.master);
       if (!(await run.tasks.until(isRight, NOTICE)))
         run.fail(
           'status',

@@ -223,7 +223,7 @@ export class Standby implements Copy {
       if (this.#halts.has(why) || this.#harmedAt >= source.ageOf(had)) continue;
       // It cannot tell a stranger at a source's address from a source that has lost its files.
       if (why.includes('as another cluster') && source.hasStranger) continue;
-      const isAtLimit = source.run.reached.lentBytesIn([DATABASE - 1, DATABASE]);
+      const isAtLimit = source.run.reached.lentBytesOfCopy([DATABASE - 1, DATABASE]);
       if (!(isAtLimit && why.includes('too large to copy'))) judgeHalt(source, NAME, had, why);
     }
     this.#halts = halts;

@@ -122,7 +122,7 @@ export class Transactions {
     if (this.#run.fleet.hasLostData) return;
     for (const { id, writers } of decisions.values())
       if (!before.decisions.has(id) && !writers.includes(group.id))
-        this.#decide(group, id, writers);
+        this.#decide(group, id, writers, entry);
     if (entry.changes.some(({ how }) => !isBackground(how))) this.#checkProtected(group, entry);
     for (const { id, home, isShared, isRead } of [...before.locks.values(), ...locks.values()])
       if (isShared && home !== group.id && (isRead || !locks.has(id)))
@@ -165,9 +165,11 @@ export class Transactions {
   }
 
   /** A writer without its lock has aborted, or was never asked. */
-  #decide(home: Group, id: string, writers: readonly string[]): void {
+  #decide(home: Group, id: string, writers: readonly string[], { text }: Applied): void {
     this.#decided.set(id, { home, writers, at: this.#run.now });
-    if (this.#mustAbort.has(id)) this.#fail(home, `commits ${id}, whose locked keys have changed`);
+    // `REPLICAOF` makes the groups give up their keys, whatever those have become (docs/standby.md).
+    if (this.#mustAbort.has(id) && !text().includes('{"kind":"enlist"'))
+      this.#fail(home, `commits ${id}, whose locked keys have changed`);
     const absent = writers.find((writer) => !this.#holds(writer, id));
     if (absent !== undefined)
       this.#fail(home, `commits ${id}, which group ${absent} has not locked`);

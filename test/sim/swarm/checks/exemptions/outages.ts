@@ -119,6 +119,14 @@ export const OUTAGES: readonly Exemption[] = [
       failoverTime >= (lacksOwnLeader ? holdTime : Math.max(holdTime, LEAST_HOLD)),
   },
   {
+    name: 'refusal lost with its link',
+    reason:
+      'The leader has refused a write and run the next, so it cannot be sent again (docs/troubleshooting.md).',
+    errors: /^((NOTLEADER|TRYAGAIN) Failed to proxy|NO-REPLY connection closed)/,
+    applies: (trial) =>
+      trial.lacksOwnLeader && trial.held('min-replicas', 'memory', 'shortage', 'load', 'following'),
+  },
+  {
     name: 'no holder',
     reason: 'A slot of the command had no group, or the operator had yet to link its group.',
     errors: UNSERVED,
