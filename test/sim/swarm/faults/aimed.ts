@@ -52,8 +52,11 @@ export const inElection: Feature = {
     const loss = random.chance(0.5)
       ? keepDown(run, random, [leader], random.below(1000))
       : separate(run, [leader], between(random, 1500, 2500));
+    // With slow disks, the new leader is asked for reads long before it has committed an entry.
+    const slow = random.chance(0.3) ? nodes.filter((node) => node !== leader) : [];
+    const syncs = slow.map((node) => slowSyncs(run, node, between(random, 50, 150), 2500));
     const hasStruck = await strikeAt(run, random, electionIn(group, random));
-    await loss;
+    await Promise.all([loss, ...syncs]);
     return hasStruck;
   },
 };
@@ -93,6 +96,7 @@ async function fillLog(run: Run, random: Prng, node: Node): Promise<void> {
 export const inFork: Feature = {
   name: 'aim-at-fork',
   chance: 0.4,
+  weight: 2,
   fits: ({ shape }) => shape.groups.some((size) => size > 2),
   async run(run, random) {
     const group = await awaitGroupOf(run, random, 3);
@@ -160,7 +164,26 @@ export const inWrite: Feature = {
   },
 };
 
-/** A group has prepared a write, which its home has yet to decide, or has just committed. */
+/** While a transaction is `deciding`, all its groups have answered, and its home is storing an entry. */
+const STAGES = ['prepared', 'deciding', 'decided'] as const;
+
+/** For each write that a group has prepared for another: the leaders of both. */
+function transactionsAt(
+  { fleet: { groups } }: Run,
+  stage: (typeof STAGES)[number],
+): { writer: Node; home: Node }[] {
+  return groups.flatMap(({ leader: writer }) =>
+    [...(writer?.replica.keyspace.crossGroup.ledger.locks.values() ?? [])].flatMap((lock) => {
+      const home = groups.find(({ id }) => id === lock.home)?.leader;
+      if (lock.isShared || home === undefined || home === writer) return [];
+      const { keyspace, applied, raft } = home.replica;
+      const isDecided = keyspace.crossGroup.ledger.decisions.has(lock.id);
+      const present = isDecided ? 'decided' : applied < raft.last ? 'deciding' : 'prepared';
+      return present === stage ? [{ writer, home }] : [];
+    }),
+  );
+}
+
 async function strikeTransaction(run: Run, random: Prng): Promise<boolean> {
   const { fleet } = run;
   const coordinator = pick(
@@ -176,19 +199,14 @@ async function strikeTransaction(run: Run, random: Prng): Promise<boolean> {
       ? client.send(pick(random, [0, 0.3]))
       : connection.call('DEL', ...TAGS.map((tag) => `${run.keys.prefix(tag)}aimed`));
   const writing = write().then(write);
-  const isDecided = random.chance(0.5);
-  const ledgerOf = (group?: Group) => group?.leader?.replica.keyspace.crossGroup.ledger;
-  const isSilenced = random.chance(0.25);
+  const stage = pick(random, STAGES);
+  const isSilenced = stage === 'deciding' && random.chance(0.6);
   const moment: Moment = () =>
-    fleet.groups.flatMap((group) =>
-      [...(ledgerOf(group)?.locks.values() ?? [])].flatMap(({ id, home, isShared }) => {
-        const decider = fleet.groups.find((one) => one.id === home && one !== group);
-        if (isShared || ledgerOf(decider)?.decisions.has(id) !== isDecided) return [];
-        // The next call goes to the home before the decision, and to the writer after it.
-        const callee = isDecided ? group.leader : decider.leader;
-        return isSilenced ? [callee] : [coordinator, group.leader, decider.leader, callee];
-      }),
-    );
+    transactionsAt(run, stage).flatMap(({ writer, home }) => {
+      // The next call goes to the home before the decision, and to the writer after it.
+      const callee = stage === 'prepared' ? home : writer;
+      return isSilenced ? [writer, writer, home] : [coordinator, writer, home, callee];
+    });
   const hasStruck = await strikeAt(run, random, moment, isSilenced ? SILENCES : undefined);
   await writing;
   connection.close();
