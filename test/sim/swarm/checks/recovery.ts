@@ -20,7 +20,11 @@ const LIMIT = 120_000;
  */
 export async function recover(run: Run, features: readonly Feature[]): Promise<void> {
   const end = run.now + LIMIT;
-  const repairs = new Set([assignFreeSlots, ...features.flatMap(({ repair }) => repair ?? [])]);
+  const repairs = new Set([
+    assignFreeSlots,
+    stopStrays,
+    ...features.flatMap(({ repair }) => repair ?? []),
+  ]);
   for (let pause = 100; ; pause = Math.min(2 * pause, 2000)) {
     for (const repair of repairs) await repair(run);
     const lack =
@@ -35,6 +39,16 @@ export async function recover(run: Run, features: readonly Feature[]): Promise<v
     await run.sleep(pause);
   }
   if (run.isEnding) for (const group of run.fleet.groups) await compareMembers(run, group);
+}
+
+/** Nobody can tell a node of its removal once all the members that it knows have left (docs/operating.md). */
+async function stopStrays({ fleet }: Run): Promise<void> {
+  for (const node of fleet.nodes.filter(({ isStray }) => isStray)) {
+    const leader = node.group.leader.replica;
+    if (node.replica.raft.configuration.members.some(({ id }) => leader.member(id))) continue;
+    node.isRetired = true;
+    node.crash('kill');
+  }
 }
 
 async function whatIsUnserved(run: Run): Promise<string | null> {
