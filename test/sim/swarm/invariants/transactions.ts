@@ -111,9 +111,7 @@ export class Transactions {
       decisions: new Set(decisions.keys()),
     };
     this.#views.set(group, view);
-    if (!this.#changedAt.has(group)) this.#changedAt.set(group, new Map());
-    for (const { db, key, how } of entry.changes)
-      if (!isBackground(how)) this.#changedAt.get(group).set(`${db} ${key}`, entry.index);
+    this.#noteChanges(group, entry, decisions.size > (before?.decisions.size ?? 0));
     if (before?.index !== entry.index - 1) return;
     for (const lock of before.locks.values()) this.#checkHeld(group, keyspace, lock, entry);
     for (const lock of locks.values())
@@ -131,6 +129,14 @@ export class Transactions {
       if (!locks.has(lock.id)) this.#checkOutcome(group, lock, entry);
     this.#checkInquiry(group, keyspace, entry);
     for (const id of before.decisions) if (!decisions.has(id)) this.#checkForgotten(group, id);
+  }
+
+  /** The probes cannot tell that an entry with loans was rolled back, so only a decision proves its changes. */
+  #noteChanges(group: Group, { index, text, changes }: Applied, hasDecided: boolean): void {
+    if (changes.length === 0 || (!hasDecided && text().includes('"loans":'))) return;
+    if (!this.#changedAt.has(group)) this.#changedAt.set(group, new Map());
+    for (const { db, key, how } of changes)
+      if (!isBackground(how)) this.#changedAt.get(group).set(`${db} ${key}`, index);
   }
 
   /** A locked slot neither changes nor moves, except by its transaction. */
