@@ -52,6 +52,14 @@ function node(role: string, raftQuorumReads = 'yes') {
   return { indexes, raft, link, lease, peers, sent };
 }
 
+t.test('a new leader grants no index before the first entry of its term', async (t) => {
+  const { indexes, raft, sent } = node('leader');
+  Object.assign(raft, { last: 14, leadershipStart: 14, readConfirmed: 1 });
+  indexes.requested(2, answer(9, 1, 2));
+  indexes.send();
+  t.same(sent, [[9, 1, 14]]);
+});
+
 t.test('a leader answers once its barrier is confirmed, with the index from before', async (t) => {
   const { indexes, raft, sent } = node('leader');
   t.ok(indexes.requested(2, answer(9, 1, 2)));
