@@ -54,7 +54,15 @@ import { archive, COPIES, standby } from './copies/features.ts';
 import { sentinelFailover } from './copies/sentinel.ts';
 import { DEPLOYMENTS } from './deployments/features.ts';
 import { readdress } from './faults/addresses.ts';
-import { inElection, inFork, inMove, inTransaction, inTransfer, inWrite } from './faults/aimed.ts';
+import {
+  inBatch,
+  inElection,
+  inFork,
+  inMove,
+  inTransaction,
+  inTransfer,
+  inWrite,
+} from './faults/aimed.ts';
 import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
 import { clone } from './faults/clones.ts';
 import { damage, damageAll } from './faults/damage.ts';
@@ -124,7 +132,7 @@ export const ACTIONS: readonly Feature[] = [
 
 export const FAULTS: readonly Feature[] = [
   ...SLOW_MINORITIES,
-  ...[inElection, inFork, inTransfer, inWrite, inTransaction, inMove],
+  ...[inElection, inFork, inTransfer, inWrite, inBatch, inTransaction, inMove],
   ...[crash, absence, deadMinority, powerCut, relay, pause, stall, hungGroup, busy],
   ...[partition, isolation, cut, lag, reset, awayAndBack],
   ...[damage, damageAll, rollback, skippedEntries],
@@ -171,6 +179,7 @@ export const THEMES: Readonly<Record<string, Theme>> = {
       crossPipelines,
       crossLeases,
       inTransaction,
+      inBatch,
       inMove,
       inWrite,
       lag,

@@ -49,6 +49,11 @@ export const SETTINGS: readonly Setting[] = [
   },
   { chance: 0.15, draw: () => ({ 'raft.election-hold': '0' }) },
   {
+    // With these, a node gives a call up while its client is still waiting.
+    chance: ({ features }) => (features.includes('aim-at-batch') ? 0.5 : 0),
+    draw: () => ({ 'raft.election-hold': '3000', 'raft.proxy-response-timeout': '4000' }),
+  },
+  {
     chance: 0.2,
     draw: (random) => ({
       requirepass: PASSWORD,
@@ -92,7 +97,7 @@ export const SETTINGS: readonly Setting[] = [
     }),
   },
   {
-    chance: 0.2,
+    chance: ({ features }) => (features.includes('aim-at-batch') ? 0.05 : 0.2),
     draw: (random, { shape }) => {
       const isPlain = shape.groups.length === 1 && shape.witness !== true;
       return { 'raft.max-feature-level': isPlain && random.chance(0.6) ? '1' : '2' };
@@ -106,7 +111,7 @@ export const SETTINGS: readonly Setting[] = [
   {
     chance: ({ features }) =>
       features.some((name) =>
-        /^(standalone-|cross-|aim-at-transaction$|standby$|archive$)/.test(name),
+        /^(standalone-|cross-|aim-at-(transaction|batch)$|standby$|archive$)/.test(name),
       )
         ? 1
         : 0.2,

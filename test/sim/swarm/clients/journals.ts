@@ -14,11 +14,21 @@ import { finalRead, repeat } from './pace.ts';
 const MAX_PIPELINE = 12;
 /** Each pipeline has one of these shares of reads. */
 const READS = [0, 0, 0.3, 0.5, 1];
-/** And one of these shares of its writes are scripts, which the standalone port sends in chains. */
+/** And one of these shares of its writes are scripts. */
 const SCRIPTS = [0, 0, 0, 0.5, 1];
-const SCRIPT = "return redis.call('APPEND', KEYS[1], ARGV[1])";
+/** A node cannot tell that it uses no other key, so the standalone port sends it in chains. */
+const SCRIPT = "return redis.call('APPEND', KEYS[#KEYS], ARGV[1])";
 /** The end of a write in a log entry. A move carries tokens too, but not as commands. */
 const APPENDS = /\r\n\S+journal\r\n\$\d+\r\n(\d+);/g;
+
+interface Mix {
+  /** About this share of the commands are reads, and of the writes are scripts. */
+  readonly reads?: number;
+  readonly scripts?: number;
+  readonly tags?: readonly string[];
+  /** The least number of commands. */
+  readonly least?: number;
+}
 
 const newJournals = (): Journals => new Journals();
 
@@ -49,16 +59,20 @@ export class JournalClient {
     this.#crossesSlots = isStandalone && levelOf(scenario) > 2;
   }
 
-  /** Sends one pipeline, in which about this share of the commands are reads. */
-  async send(
-    reads: number = pick(this.#random, READS),
-    tags: readonly string[] = TAGS,
-  ): Promise<void> {
+  /** Sends one pipeline. What the mix leaves open is drawn. */
+  async send(mix: Mix = {}): Promise<void> {
+    const random = this.#random;
+    const {
+      reads = pick(random, READS),
+      scripts = pick(random, SCRIPTS),
+      tags = TAGS,
+      least = 1,
+    } = mix;
     const { pipelines, writes } = this.#run.state(newJournals);
     const pipeline: Pipeline = { commands: [], applied: 0, losses: this.#run.keys.losses };
     const { commands } = pipeline;
-    for (let left = between(this.#random, 1, MAX_PIPELINE); left > 0; left--) {
-      if (this.#random.chance(reads)) commands.push(this.#anyRead(tags));
+    for (let left = between(random, least, MAX_PIPELINE); left > 0; left--) {
+      if (random.chance(reads)) commands.push(this.#anyRead(tags));
       else {
         const write = { token: writes.size + 1, key: this.#anyKey(tags), pipeline };
         writes.set(write.token, write);
@@ -66,8 +80,7 @@ export class JournalClient {
       }
     }
     pipelines.push(pipeline);
-    const scripts = pick(this.#random, SCRIPTS);
-    const words = commands.map((command) => wordsOf(command, this.#random.chance(scripts)));
+    const words = commands.map((command) => wordsOf(command, random.chance(scripts)));
     const results = await this.connection.send(words);
     for (const [i, command] of commands.entries()) command.result = results[i];
   }

@@ -15,11 +15,17 @@ import { hasStandalonePort, levelOf } from '../settings.ts';
 import { slowSyncs } from './disks.ts';
 import { separate } from './network.ts';
 import { keepDown } from './processes.ts';
-import { LOOK, type Moment, PATIENCE, RESETS, SILENCES, strikeAt } from './strikes.ts';
+import { delayCommit, LOOK, type Moment, PATIENCE, RESETS, SILENCES, strikeAt } from './strikes.ts';
 import { awaitGroupOf, hasSeveralNodes, hasSpareCopy } from './targets.ts';
 
 /** The most pipelines that are sent during one step's moves. */
 const MAX_ROUNDS = 20;
+
+/** The tags of the group's slots, or all if it has none. */
+function tagsOf(group: Group): readonly string[] {
+  const tags = TAGS.filter((tag) => group.serves(slotOf(tag)));
+  return tags.length > 0 ? tags : TAGS;
+}
 
 /** A node asks for votes, or has won and has yet to commit an entry. */
 function electionIn(group: Group, random: Prng): Moment {
@@ -148,8 +154,7 @@ export const inWrite: Feature = {
     // With slow disks, it is still not committed when a broken link is open again.
     const slow = random.chance(0.4) ? group.nodes : [];
     const syncs = slow.map((one) => slowSyncs(run, one, between(random, 150, 300), 600));
-    const tags = TAGS.filter((tag) => group.serves(slotOf(tag)));
-    const writing = client.send(0.4, tags.length > 0 ? tags.slice(0, 2) : TAGS);
+    const writing = client.send({ reads: 0.4, tags: tagsOf(group).slice(0, 2) });
     const moment: Moment = () =>
       group.leader?.replica.proposals.count > 0 ? [group.leader, node, node] : [];
     const hasStruck = await strikeAt(
@@ -161,6 +166,33 @@ export const inWrite: Feature = {
     await Promise.all([writing, ...syncs]);
     client.connection.close();
     return hasStruck;
+  },
+};
+
+/** Reads and writes of one group run as a batch, whose decision is slow, or never gets back to its node. */
+export const inBatch: Feature = {
+  name: 'aim-at-batch',
+  chance: 0.3,
+  weight: 2,
+  fits: (draft) => inTransaction.fits(draft),
+  prepare: journals.prepare,
+  check: journals.check,
+  async run(run, random) {
+    const group = await awaitGroupOf(run, random, 1);
+    const node = pick(
+      random,
+      run.fleet.nodes.filter((one) => one.isVoter && one.group !== group),
+    );
+    if (group === undefined || node === undefined) return false;
+    const client = new JournalClient(run, random, node);
+    await client.connection.call('PING');
+    const delay = random.chance(0.4) && delayCommit(run, random, group.nodes[0]);
+    const writing = client.send({ reads: 0.5, scripts: 0, tags: tagsOf(group), least: 12 });
+    const moment: Moment = () => (group.leader?.replica.proposals.count > 0 ? [group.leader] : []);
+    const hasStruck = await (delay || strikeAt(run, random, moment, SILENCES));
+    await writing;
+    client.connection.close();
+    return hasStruck !== false;
   },
 };
 
@@ -196,7 +228,7 @@ async function strikeTransaction(run: Run, random: Prng): Promise<boolean> {
   const { connection } = client;
   const write = (): Promise<unknown> =>
     random.chance(0.7)
-      ? client.send(pick(random, [0, 0.3]))
+      ? client.send({ reads: pick(random, [0, 0.3]), scripts: 0, least: 4 })
       : connection.call('DEL', ...TAGS.map((tag) => `${run.keys.prefix(tag)}aimed`));
   const writing = write().then(write);
   const stage = pick(random, STAGES);
@@ -249,6 +281,23 @@ async function writeDuring(run: Run, random: Prng, moving: Promise<unknown>): Pr
   client.connection.close();
 }
 
+/** A chain of scripts goes to a group that has just released some of their slots. */
+async function chainAtRelease(run: Run, random: Prng): Promise<void> {
+  const { fleet } = run;
+  const node = pick(
+    random,
+    fleet.nodes.filter(({ isVoter }) => isVoter),
+  );
+  const client = new JournalClient(run, random, node);
+  const before = new Map(fleet.groups.map((group) => [group, tagsOf(group)]));
+  const findSource = (): Group | undefined =>
+    fleet.groups.find(({ slots }) => slots?.state.departure);
+  await client.connection.call('PING');
+  if (await run.tasks.until(() => run.isCalming || findSource(), PATIENCE, LOOK))
+    await client.send({ reads: 0, scripts: 1, tags: before.get(findSource()), least: 4 });
+  client.connection.close();
+}
+
 /** A target receives keys, or a source has released slots that their target does not serve yet. */
 export const inMove: Feature = {
   name: 'aim-at-move',
@@ -263,7 +312,7 @@ export const inMove: Feature = {
     const isReleased = random.chance(0.5);
     const leaderOf = (id: string) => fleet.groups.find((group) => group.id === id)?.leader;
     const moving = move.run(run, random);
-    const writing = writeDuring(run, random, moving);
+    const writing = [writeDuring(run, random, moving), chainAtRelease(run, random)];
     const hasStruck = await strikeAt(run, random, () =>
       fleet.groups.flatMap(({ slots, leader }) => {
         const other = isReleased
@@ -272,7 +321,7 @@ export const inMove: Feature = {
         return other === undefined ? [] : [leader, leaderOf(other)];
       }),
     );
-    await Promise.all([moving, writing]);
+    await Promise.all([moving, ...writing]);
     return hasStruck;
   },
 };

@@ -45,7 +45,7 @@ async function cutOff(run: Run, random: Prng, node: Node): Promise<unknown> {
 }
 
 /** The next commit of its group takes longer than an election timeout, and no leader changes. */
-function delayCommit(run: Run, random: Prng, node: Node): Promise<unknown> {
+export function delayCommit(run: Run, random: Prng, node: Node): Promise<unknown> {
   const sync = between(random, 1100, 1600);
   return Promise.all((node.group?.nodes ?? []).map((one) => slowSyncs(run, one, sync, 20)));
 }
@@ -82,7 +82,7 @@ function cutGroup(run: Run, random: Prng, node: Node, parties: readonly Node[]):
 
 /** The same for longer than any call waits for a leader, or even for an answer. */
 function strandGroup(run: Run, random: Prng, { group }: Node): Promise<unknown> {
-  const length = random.chance(0.7) ? between(random, 3500, 5000) : lasting(random, 1);
+  const length = random.chance(0.7) ? between(random, 4200, 6000) : lasting(random, 1);
   return separate(run, group?.nodes ?? [], length);
 }
 
