@@ -84,3 +84,13 @@ t.test('a chained write that has not run stops the rest of its chain', async (t)
     t.same([write('a'), write('b'), node.call('GET', 'b')], [status, 'fenced', '2']);
   }
 });
+
+t.test('only the shared lock of a read may end by its timeout', async (t) => {
+  const { node, part } = group();
+  release(node, 'c');
+  const mayEnd = (id, head) => {
+    part({ call: 'prepare', id, home: 'a', isShared: true, ...head }, ['get a']);
+    return node.keyspace.crossGroup.ledger.locks.get(id).isRead === true;
+  };
+  t.same([mayEnd('1:1:1', { isRead: true }), mayEnd('1:1:2', {})], [true, false]);
+});

@@ -51,6 +51,13 @@ t.test('a command that does not qualify keeps its place', async (t) => {
   t.same([replies[12], replies[25]], [2, 4]);
 });
 
+t.test('scripts behind one that needs another group run in their order', async (t) => {
+  const script = "redis.call('GET', ARGV[1]) return redis.call('RPUSH', KEYS[1], ARGV[2])";
+  const numbers = ['1', '2', '3', '4', '5'];
+  client.pipeline(numbers.map((n) => ['EVAL', script, 1, '{b}order', n === '1' ? 'a' : 'b', n]));
+  t.same(client.call('LRANGE', '{b}order', 0, -1), numbers);
+});
+
 t.test('large replies are not lost, and their pipeline writes once', async (t) => {
   for (const key of ['{b}large', '{c}large']) {
     client.call('SETRANGE', key, 1_100_000, 'x');
