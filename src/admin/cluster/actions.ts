@@ -315,6 +315,8 @@ export async function remove(
     if (isDryRun) for (const move of moves) out(`would move ${moveText(move)}`);
     else {
       await runMoves(nodes, cluster, moves);
+      // A node that lags still sends commands to the group, which cannot tell their outcome once it is gone.
+      await settled(nodes, cluster);
       await release(nodes, others, id);
     }
   }

@@ -318,3 +318,17 @@ for (const action of ['balance', 'repair']) {
     }),
   );
 }
+
+t.test('cluster remove keeps a group until a lagging node has heard that it is empty', (t) =>
+  story(t, { groups: [3, 1] }, async (run, [a, , , leaving]) => {
+    const { id } = leaving.group;
+    const { network } = run.simulation;
+    const lagging = a.group.nodes.find(({ leads }) => !leads);
+    for (const { name } of run.fleet.nodes.filter((node) => node !== lagging))
+      network.setLatency(name, lagging.name, { ...network.options.latency, minimum: 200 });
+    const removing = admin(run, ['cluster', 'remove', a.at, id]);
+    await run.tasks.until(() => !leaving.isVoter, 20_000, 1);
+    t.ok(lagging.replica.keyspace.slots.servesAll);
+    t.has(await removing, { status: 0 });
+  }),
+);
