@@ -131,7 +131,7 @@ export class Transactions {
     for (const id of before.decisions) if (!decisions.has(id)) this.#checkForgotten(group, id);
   }
 
-  /** The probes cannot tell that an entry with loans was rolled back, so only a decision proves its changes. */
+  /** The probes cannot tell that an entry with loans was rolled back, so it counts only with a decision. */
   #noteChanges(group: Group, { index, text, changes }: Applied, hasDecided: boolean): void {
     if (changes.length === 0 || (!hasDecided && text().includes('"loans":'))) return;
     if (!this.#changedAt.has(group)) this.#changedAt.set(group, new Map());
