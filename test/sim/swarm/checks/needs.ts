@@ -120,7 +120,12 @@ export class Needs {
         this.#periods.observe(`${slot} decided by ${clusterId}`, homes.includes(id));
       }
       this.#periods.observe(`${slot} unserved`, !groups.some((group) => group.serves(slot)));
-      this.#periods.observe(`${slot} locked`, locks.some(covers));
+      // A lock on all slots is only on those of its own group.
+      const ofHolder = groups.filter((group) => group.serves(slot)).flatMap(locksOf);
+      this.#periods.observe(
+        `${slot} locked`,
+        ofHolder.some((lock) => covers(lock) && locks.includes(lock)),
+      );
       this.#periods.observe(
         `${slot} between`,
         stalled.some(({ slots }) => rangeAt(slots, slot)),
