@@ -72,7 +72,8 @@ t.test('six servers form a cluster, and survive the loss of a master', { skip },
   await listed(first, second, /master,fail/);
   t.equal(await cli(first.port, '-c', 'GET', 'name'), 'two words');
   await second.start();
-  await listed(first, second, / slave /);
+  // redis-cli refuses the next change unless all nodes agree.
+  for (const node of six) await listed(node, second, /[ ,]slave /);
 });
 
 t.test('a shard is added, filled, emptied and removed', { skip }, async (t) => {
