@@ -1,8 +1,10 @@
 /** The swarm must be able to fail: its excuses are narrow, and it notices when they are not. */
 import t from 'tap';
 import { ErrorReply } from '../../../src/resp/reply.ts';
+import { admin } from './admin.ts';
 import { judge } from './checks/errors.ts';
 import { isErrorOfCommand } from './clients/command-errors.ts';
+import { slotOf, spreadPrefix } from './keys.ts';
 import { bugNamed } from './planted/bugs.ts';
 import { initialize, load, sourcesWith } from './planted/loader.ts';
 import { PATCHES } from './planted/patches.ts';
@@ -17,17 +19,23 @@ function accepts(
   run,
   node,
   key,
-  { reply = new ErrorReply('TIMEOUT no reply'), took = 10, hidesOutages = false } = {},
+  {
+    reply = new ErrorReply('TIMEOUT no reply'),
+    took = 10,
+    hidesOutages = false,
+    isStandalone = true,
+    words = ['INCR', key],
+  } = {},
 ) {
   const [start, end] = [run.now - took, run.now];
   const result = {
-    words: ['INCR', key],
+    words,
     node,
     start,
     end,
     reply,
     isAnswered: true,
-    isStandalone: true,
+    isStandalone,
     hidesOutages,
   };
   const { args, restore } = t.capture(run, 'fail');
@@ -62,6 +70,44 @@ t.test('only the loss of a majority excuses a timeout, and only for its keys', (
       t.notOk(accepts(run, node, '{b}'), 'in the other group');
       await run.sleep(5000);
       t.notOk(accepts(run, node, '{a}'), 'once the majority is back');
+    },
+    STANDALONE,
+  ),
+);
+
+for (const proxies of ['yes', 'no']) {
+  t.test(
+    `with raft.follower-proxy ${proxies}, the main port needs only groups that it calls`,
+    (t) =>
+      story(
+        t,
+        { groups: [1, 1] },
+        async (run, [node, other]) => {
+          await run.sleep(7000);
+          other.crash('kill');
+          await run.sleep(1000);
+          const isStandalone = false;
+          t.equal(accepts(run, node, '{a}', { isStandalone }), proxies === 'yes');
+          t.notOk(accepts(run, node, '', { isStandalone, words: ['DBSIZE'] }));
+          t.ok(accepts(run, node, '', { words: ['DBSIZE'] }), 'on the standalone port');
+        },
+        { ...STANDALONE, 'raft.follower-proxy': proxies },
+      ),
+  );
+}
+
+t.test('a placement rule makes only its own keys depend on the group of its slot', (t) =>
+  story(
+    t,
+    { groups: [1, 1] },
+    async (run, [node, other]) => {
+      const rule = ['--prefix', spreadPrefix('b'), '--slot', `${slotOf('a')}`];
+      t.match(await admin(run, ['cluster', 'keep', node.at, ...rule]), { status: 0 });
+      await run.sleep(7000);
+      other.crash('kill');
+      await run.sleep(1000);
+      t.ok(accepts(run, node, `${spreadPrefix('b')}1`));
+      t.notOk(accepts(run, node, `${spreadPrefix('f')}1`));
     },
     STANDALONE,
   ),

@@ -4,6 +4,7 @@ import type { LogSpace } from '../../../../src/replica/space/log-space.ts';
 import { SNAPSHOTS_FAIL } from '../../../../src/replica/space/verdict.ts';
 import { Catalog } from '../../../../src/server/groups/definitions/recipient.ts';
 import type { Lock } from '../../../../src/slots/commit/ledger.ts';
+import type { Rule } from '../../../../src/slots/placement.ts';
 import { rangeAt } from '../../../../src/slots/ranges.ts';
 import type { Departure } from '../../../../src/slots/state.ts';
 import { SCRIPTS } from '../clients/family-scripts.ts';
@@ -22,6 +23,9 @@ const OF_NODE =
   /^(CLUSTER|INFO|RAFT.INFO|(RAFT.)?CONFIG|ROLE|HELLO|CLIENT|TIME|LASTSAVE|\w+LOG|MODULE|LATENCY)$/;
 /** Except for these: they need keys, or the feature level, which a restarted node learns from its log. */
 const OF_GROUP = /^(CLUSTER (\w+KEYSINSLOT|GETSLOTMIGRATIONS|MYSHARDID)|COMMANDLOG)/;
+/** These are answered once the other groups have the change, on any port. */
+export const CHANGES_DEFINITIONS =
+  /^(ACL (SETUSER|DELUSER|LOAD|\w+ROLE)|(FUNCTION|SCRIPT) (LOAD|DELETE|FLUSH|RESTORE)|FT\.(CREATE|DROPINDEX|ALTER|ALIAS\w+) .*)$/i;
 const NOTHING: Needed = {
   isOfNode: true,
   groups: [],
@@ -67,8 +71,10 @@ export class Needs {
   readonly #periods: Periods;
   readonly #groups: Set<Group> = new Set();
   readonly locks: Locks;
-  /** The slots to which placement rules have sent keys. */
-  readonly #ruleSlots: Set<number> = new Set();
+  /** The slots to which placement rules have ever sent keys, by the prefix of those keys. */
+  readonly #ruleSlots: Map<string, Set<number>> = new Map(
+    TAGS.map((tag) => [spreadPrefix(tag), new Set()]),
+  );
 
   constructor(run: Run) {
     this.#run = run;
@@ -91,7 +97,7 @@ export class Needs {
     const { groups, missedGroups } = this.#run.fleet;
     for (const group of groups) {
       this.#groups.add(group);
-      for (const { slot } of group.slots?.state.placement?.rules ?? []) this.#ruleSlots.add(slot);
+      for (const rule of group.slots?.state.placement?.rules ?? []) this.#noteRule(rule);
     }
     this.pollRoom();
     for (const group of this.#groups) {
@@ -142,7 +148,17 @@ export class Needs {
           `${group.clusterId} misses ${other.clusterId}`,
           group !== other && !(canCall(group, other) && knows(other, group)),
         );
+      for (const { id, clusterId } of this.#groups)
+        this.#periods.observe(
+          `${group.clusterId} releases to ${clusterId}`,
+          group.slots?.state.departure?.target === id,
+        );
     }
+  }
+
+  #noteRule(rule: Rule): void {
+    for (const [prefix, slots] of this.#ruleSlots)
+      if ('db' in rule || rule.prefix === prefix) slots.add(rule.slot);
   }
 
   /** When `needed` ms have passed since `time` in which all these groups had room in their logs. */
@@ -171,7 +187,9 @@ export class Needs {
     return this.#periods.held(['definitions differ'], start, end);
   }
 
-  of(commands: readonly Words[], { node, start, end, isStandalone }: Result): Needed {
+  /** `redirects`: their node does not proxy them. */
+  of(commands: readonly Words[], result: Result, redirects: boolean): Needed {
+    const { node, start, end, isStandalone } = result;
     if (
       !isStandalone &&
       commands.every(([name, what]) => OF_NODE.test(name) && !OF_GROUP.test(`${name} ${what}`))
@@ -181,16 +199,25 @@ export class Needs {
     const held = (name: string): boolean => this.#periods.held([name], start, end);
     const ofSlots = (what: string): boolean => slots.some((slot) => held(`${slot} ${what}`));
     // A node has its slot map, users and scripts from the log of its own group.
-    const groups = [...this.#groups].filter(
+    const concerned = [...this.#groups].filter(
       (group) => group === node.group || ofSlots(group.clusterId),
+    );
+    const sentOn = commands
+      .filter((words) => isStandalone || mayLeaveGroup(words, node, redirects))
+      .flatMap((words) => this.#slotsOf(words));
+    const groups = concerned.filter(
+      ({ clusterId }) =>
+        clusterId === node.group?.clusterId ||
+        held(`${node.group?.clusterId} releases to ${clusterId}`) ||
+        sentOn.some((slot) => held(`${slot} ${clusterId}`)),
     );
     const isMissed = ({ clusterId }: Group): boolean =>
       held(`${node.group?.clusterId} misses ${clusterId}`);
     const isForAllSlots = slots.includes('all');
     const lacksHolder =
       this.#run.conditions.held(['no-holder'], start, end) &&
-      (isForAllSlots || ofSlots('unserved') || groups.some(isMissed));
-    const holders = groups.filter(({ clusterId }) => ofSlots(clusterId));
+      (isForAllSlots || ofSlots('unserved') || concerned.some(isMissed));
+    const holders = concerned.filter(({ clusterId }) => ofSlots(clusterId));
     const spansGroups = holders.length > 1;
     // A script that declares no key begins in its node's group.
     const isKeyless = commands.some(([name, , keys]) => name === 'EVAL' && keys === '0');
@@ -220,13 +247,29 @@ export class Needs {
 
   #slotsOf(words: Words): (number | 'all')[] {
     if (OF_CONNECTION.test(words[0])) return [];
-    const keys = words.filter(
-      (word) => word[0] === '{' && word[2] === '}' && TAGS.includes(word[1]),
-    );
+    const keys = words.filter(isTagged);
     if (keys.length === 0 || findsKeys(words)) return ['all'];
-    const ruled = keys.some((key) => key.startsWith(spreadPrefix(key[1]))) ? this.#ruleSlots : [];
-    return [...keys.map((key) => SLOTS[TAGS.indexOf(key[1])]), ...ruled];
+    return keys.flatMap((key) => {
+      const prefix = spreadPrefix(key[1]);
+      const ruled = key.startsWith(prefix) ? this.#ruleSlots.get(prefix) : [];
+      return [SLOTS[TAGS.indexOf(key[1])], ...ruled];
+    });
   }
+}
+
+function isTagged(word: string): boolean {
+  return word[0] === '{' && word[2] === '}' && TAGS.includes(word[1]);
+}
+
+/** Whether a command on the main port may wait for another group. One without keys stays in its node's. */
+function mayLeaveGroup(words: Words, { server }: Node, redirects: boolean): boolean {
+  const [name, what, count] = words;
+  if (CHANGES_DEFINITIONS.test(`${name} ${what}`)) return true;
+  if (redirects) return false;
+  if (words.some(isTagged)) return true;
+  if (/^(EVAL|FCALL)/i.test(name)) return count !== '0';
+  const command = server?.table.get(name.toLowerCase());
+  return command === undefined || command.keys?.length > 0;
 }
 
 function haveOtherDefinitions(groups: readonly Group[]): boolean {

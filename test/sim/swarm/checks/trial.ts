@@ -64,7 +64,7 @@ export class Trial {
     this.start = result.start;
     this.end = result.end;
     this.isStandalone = result.isStandalone;
-    this.needed = run.needs.of(this.commands, result);
+    this.needed = run.needs.of(this.commands, result, this.redirects);
   }
 
   get commands(): Words[] {

@@ -1,12 +1,11 @@
 import { blockingTime } from '../../clients/commands.ts';
 import { DIRECTORY_USER } from '../../keys.ts';
+import { CHANGES_DEFINITIONS } from '../needs.ts';
 import type { Trial } from '../trial.ts';
 import { DISCONNECTED, type Exemption, UNSERVED } from './exemption.ts';
 
 /** Milliseconds for which a node waits for the leader of another group, whatever its hold time. */
 const LEAST_HOLD = 2900;
-const CHANGES_DEFINITIONS =
-  /^(ACL (SETUSER|DELUSER|LOAD|\w+ROLE)|(FUNCTION|SCRIPT) (LOAD|DELETE|FLUSH|RESTORE)|FT\.(CREATE|DROPINDEX|ALTER|ALIAS\w+) .*)$/i;
 
 /** Whether it needs nothing but its node's process, and that has worked. */
 function isAnsweredAnyway(trial: Trial): boolean {
