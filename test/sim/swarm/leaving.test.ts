@@ -1,5 +1,7 @@
 import t from 'tap';
 import { admin } from './admin.ts';
+import { Connection } from './connection.ts';
+import { insist } from './shapes.ts';
 import { story } from './story.ts';
 
 const leave = (run, nodes, ...more) =>
@@ -32,6 +34,32 @@ t.test('groups that lose all members give their keys to the one that stays', (t)
     t.match(await admin(run, ['cluster', 'status', a.at]), { status: 0, text: /1 group/ });
   }),
 );
+
+for (const command of [['GET'], ['MGET', '{b}']]) {
+  t.test(`a ${command[0]} for a group that has left goes to the new holder of its slot`, (t) =>
+    story(
+      t,
+      { groups: [3, 1] },
+      async (run, [a, , , leaving]) => {
+        const { id } = leaving.group;
+        const node = a.group.nodes.find(({ leads }) => !leads);
+        const connection = new Connection(run, run.simulation.random, { node, isStandalone: true });
+        await connection.call('MSET', '{a}', '1', '{b}', '1');
+        await run.sleep(100);
+        run.simulation.network.cut(leaving.name, node.name);
+        const reading = connection.call(...command, '{a}');
+        await run.ask(leaving, 'RAFT.SLOTS', 'MOVE', a.group.id, '8192-16383');
+        leaving.crash('kill');
+        // A read of one slot follows that slot even while the group is still a member.
+        if (command[0] === 'MGET') await insist(run, a.group.leader, 'RAFT.SLOTS', 'FORGET', id);
+        const { value, start, end } = await reading;
+        t.same(value, command[0] === 'GET' ? '1' : ['1', '1']);
+        t.ok(end - start < 3000, `it took ${end - start} ms`);
+      },
+      { 'raft.standalone-port': '6400' },
+    ),
+  );
+}
 
 const witnessHost = (run, { replica }) =>
   run.fleet.at(replica.raft.configuration.members.find(({ isWitness }) => isWitness).host);

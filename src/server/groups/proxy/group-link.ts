@@ -66,6 +66,8 @@ const MALFORMED = new ErrorReply('malformed greeting');
 export interface GroupLinkEvents {
   isOwnGroup(): boolean;
   hasLeft(): boolean;
+  /** Whether this node's map now gives the slot to another group. */
+  hasMoved(slot: number): boolean;
   ready(link: GroupLink): void;
   /** Any other frame. */
   frame(frame: Frame): void;
@@ -250,10 +252,37 @@ export class GroupLink extends Link {
     this.#host.proxy.advance(command.queue);
   }
 
+  /**
+   * A read need not wait for this link to reconnect once its slot or the whole group is gone. If its client
+   * has other commands under way here, those must be settled first, so that their order is kept.
+   */
+  #rerouteReads(): void {
+    const { proxy } = this.#host;
+    const hasLeft = this.#events.hasLeft();
+    const isStranded = ({ isWrite, pending: { slot } }: ProxiedCommand): boolean =>
+      !isWrite && (hasLeft || (slot >= 0 && this.#events.hasMoved(slot)));
+    for (const [queue, commands] of this.#unansweredByClient()) {
+      if (!commands.every(isStranded)) continue;
+      for (const command of commands) {
+        command.waitsSince = this.#host.now();
+        proxy.decided(this, command, 'resend', null);
+      }
+      proxy.advance(queue);
+    }
+  }
+
+  #unansweredByClient(): Map<ClientQueue, ProxiedCommand[]> {
+    const byClient = new Map<ClientQueue, ProxiedCommand[]>();
+    for (const command of this.unanswered.inOrder().values()) {
+      if (byClient.get(command.queue)?.push(command) === undefined)
+        byClient.set(command.queue, [command]);
+    }
+    return byClient;
+  }
+
   /** Settles the unanswered commands. If `isComplete`, a write without an outcome has not run. */
   #recover(isComplete: boolean): void {
     const { proxy } = this.#host;
-    const byClient = new Map<ClientQueue, ProxiedCommand[]>();
     for (const [sequence, command] of this.unanswered.inOrder()) {
       const outcome = this.#outcomes.get(sequence);
       if (outcome !== undefined) {
@@ -261,11 +290,9 @@ export class GroupLink extends Link {
         command.reply = new EncodedReply(outcome);
       }
       command.waitsSince = this.#host.now();
-      if (byClient.get(command.queue)?.push(command) === undefined)
-        byClient.set(command.queue, [command]);
     }
     this.#outcomes = new Map();
-    for (const [queue, commands] of byClient) {
+    for (const [queue, commands] of this.#unansweredByClient()) {
       for (const [i, verdict] of judge(commands, isComplete).entries()) {
         assert(verdict !== 'blocked', 'a leader ends the waits of earlier connections first');
         proxy.decided(this, commands[i] as ProxiedCommand, verdict, NO_REPLY_FROM_GROUP);
@@ -276,6 +303,7 @@ export class GroupLink extends Link {
   }
 
   tick(now: number): void {
+    if (!this.isReady) this.#rerouteReads();
     this.#expire(now);
     if (this.#connection === null) return;
     if (this.isReady) this.readyAt = now;

@@ -37,6 +37,7 @@ export class GroupLinks {
       link = new GroupLink(this.#host, this.#calls, group, {
         isOwnGroup: () => group === this.#store.lastView?.state.self,
         hasLeft: () => this.#store.lastView?.group(group)?.status === 'forgotten',
+        hasMoved: (slot) => (this.#store.routes?.destination(slot) ?? group) !== group,
         ready: (ready) => this.watcher?.ready(group, ready),
         frame: (frame) => this.watcher?.frame(group, frame),
         lost: (hasTracked) => this.watcher?.lost(group, hasTracked),
