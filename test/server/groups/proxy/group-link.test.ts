@@ -18,6 +18,7 @@ import { NEVER_SLOW } from '../../../../src/server/proxy/observation.ts';
 import { ANSWERED, NOT_LEADING } from '../../../../src/server/proxy/protocol.ts';
 import { decoded } from '../../../../src/server/session/decoded.ts';
 import { HIDES_OUTAGES, STANDALONE, TRACK } from '../../../../src/server/session/observation.ts';
+import { NO_SLOT } from '../../../../src/slots/key-slot.ts';
 import { CallerRig } from '../../proxy/caller-rig.ts';
 import { frameOf } from '../../proxy/wire.ts';
 
@@ -27,6 +28,8 @@ class Rig extends CallerRig {
   hosts = ['a', 'b'];
   isOwnGroup = false;
   hasLeft = false;
+  /** The slots that the link's group still has. */
+  slots = [0, 1];
   /** What a new connection must answer first. */
   check = undefined;
   /** What the link tells others than the proxy. */
@@ -46,6 +49,7 @@ class Rig extends CallerRig {
     this.link = new GroupLink(host, calls, 'g', {
       isOwnGroup: () => this.isOwnGroup,
       hasLeft: () => this.hasLeft,
+      hasMoved: (slot) => !this.slots.includes(slot),
       ready: () => events.push('ready'),
       frame: ({ type }) => events.push(`frame ${type}`),
       lost: (hasTracked) => events.push(hasTracked ? 'lost tracking' : 'lost'),
@@ -266,6 +270,37 @@ t.test('in a long outage a blocked client is closed, but its command stays', asy
     'blpop r 0: unknown',
     'advance 8',
   ]);
+});
+
+t.test('while the link is down, the reads of a slot that has moved are routed again', async (t) => {
+  const rig = opened();
+  const reads = [rig.send('get a', { slot: 0 }), rig.send('get b', { slot: 0 })];
+  rig.send('get c', { slot: 1 }, rig.newSession(8));
+  rig.send('dbsize', { slot: NO_SLOT }, rig.newSession(9));
+  rig.slots = [1];
+  t.same(rig.tick(10).taken(), [], 'a link that works will answer them');
+  rig.link.renew('broken');
+  t.same(rig.tick(10).taken(), ['get a: resend', 'get b: resend', 'advance 7']);
+  t.same(
+    reads.map(({ waitsSince }) => waitsSince),
+    [rig.now, rig.now],
+  );
+  rig.hasLeft = true;
+  t.same(rig.tick(1).taken(), ['get c: resend', 'advance 8', 'dbsize: resend', 'advance 9']);
+});
+
+t.test('such a read does not overtake the other commands of its client', async (t) => {
+  for (const [line, slot] of [
+    ['incr a', 0],
+    ['get b', 1],
+  ]) {
+    const rig = opened();
+    rig.send(line, { slot });
+    rig.send('get a', { slot: 0 });
+    rig.slots = [1];
+    rig.link.renew('broken');
+    t.same(rig.tick(10).taken(), [], line);
+  }
 });
 
 t.test('a node that stops gives no error for a write that may still run', async (t) => {
