@@ -117,7 +117,10 @@ export const readdress: Feature = {
       kind === 'all but one' && nodes.some((node) => node.isWitness && node.group !== stays?.group);
     const isStranger = kind === 'all but one' && !isKnownToAll(run, stays);
     const groups = nodes.map(({ group }) => group);
-    const stayingId = stays?.replica.self;
+    const ids = new Map(nodes.map((node) => [node, node.members[0]?.self]));
+    const isReplaced = (node: Node): boolean =>
+      !node.isVoter || node.replica.self !== ids.get(node);
+    const voters = nodes.filter(({ isVoter }) => isVoter);
     // The servers of a group that is lost meanwhile may be kept down until this outage ends.
     const haveStarted = (): boolean =>
       nodes.every((node, i) => groups[i]?.isLost || hasStarted(node));
@@ -125,16 +128,22 @@ export const readdress: Feature = {
     await naming(run, nodes, async () => {
       restartAt(run, nodes, hosts);
       let calmAt = Number.POSITIVE_INFINITY;
+      let needsOperator = strandsWitness || isStranger;
       await run.sleep(random.below(1000));
       do {
         if (run.isCalming) calmAt = Math.min(calmAt, run.now);
-        if (run.now > calmAt + FOUND_WITHIN)
-          return run.fail('recovery', `servers that have moved (${kind}) do not find each other`);
+        if (run.now > calmAt + FOUND_WITHIN) {
+          // Only a server that has swapped its address knows where its partner is, and it may be gone.
+          if (needsOperator || kind !== 'exchange' || !voters.some(isReplaced))
+            return run.fail('recovery', `servers that have moved (${kind}) do not find each other`);
+          needsOperator = true;
+          calmAt = run.now;
+        }
         // The server that has stayed may have been replaced before the others could ask it.
-        const isReplaced = !stays?.isVoter || stays.replica.self !== stayingId;
         const hasNoneStayed =
-          kind === 'all' || (kind === 'all but one' && isReplaced && run.isCalming);
-        if (hasNoneStayed || strandsWitness || isStranger) await introduce(run, random, nodes);
+          kind === 'all' ||
+          (kind === 'all but one' && run.isCalming && (stays === undefined || isReplaced(stays)));
+        if (hasNoneStayed || needsOperator) await introduce(run, random, nodes);
       } while (!(await run.tasks.until(() => areFound(run) && haveStarted(), 5000, 100)));
     });
     for (const end of ends) end();
