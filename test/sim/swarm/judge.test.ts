@@ -157,6 +157,23 @@ for (const [count, size, isExcused] of [
   );
 }
 
+t.test('a lock wait may end in an error only after its full time, and over a slow link', (t) =>
+  story(
+    t,
+    { groups: [1, 1] },
+    async (run, [node]) => {
+      const reply = new ErrorReply('TRYAGAIN a slot is locked');
+      await run.sleep(12_000);
+      t.notOk(accepts(run, node, '{a}', { reply, took: 3400 }));
+      run.availability.delay(node);
+      await run.sleep(3400);
+      t.ok(accepts(run, node, '{a}', { reply, took: 3400 }));
+      t.notOk(accepts(run, node, '{a}', { reply, took: 3000 }));
+    },
+    { ...STANDALONE, 'raft.election-hold': '3000', 'raft.proxy-response-timeout': '4000' },
+  ),
+);
+
 t.test('a random command may get only errors about its arguments or values', async (t) => {
   t.ok(isErrorOfCommand('ERR no such key', [['RENAME', 'a', 'b']], 0));
   t.notOk(isErrorOfCommand('ERR no such key', [['GET', 'a']], 0));

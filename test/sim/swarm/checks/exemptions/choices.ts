@@ -1,6 +1,9 @@
 import { isAboveFirstLevel } from '../../settings.ts';
 import { DISCONNECTED, type Exemption, UNSERVED } from './exemption.ts';
 
+/** The share of `raft.proxy-response-timeout` for which a command waits for a lock. */
+const LOCK_WAIT_SHARE = 0.8;
+
 /** What the operator has chosen. */
 export const CHOICES: readonly Exemption[] = [
   {
@@ -113,6 +116,18 @@ export const CHOICES: readonly Exemption[] = [
     reason: '`min-replicas-to-write` asks for more followers than there are.',
     errors: /^NOREPLICAS /,
     applies: (trial) => trial.held('min-replicas'),
+  },
+  {
+    name: 'short lock wait over a slow link',
+    reason:
+      'A low `raft.proxy-response-timeout` ends the wait in a line of distant transactions (docs/one-keyspace.md).',
+    errors: /^TRYAGAIN a slot is locked/,
+    applies: (trial) => {
+      const { run, node, needed, start, end } = trial;
+      const wait = LOCK_WAIT_SHARE * Number(node.settings['raft.proxy-response-timeout']);
+      const delayed = run.availability.delayedTime([...needed.groups, ...needed.deciders], trial);
+      return end - start >= wait && end - start - delayed < wait;
+    },
   },
   {
     name: 'small window over a slow link',
