@@ -15,6 +15,8 @@ const RECONNECT_TRIPS = 4;
 const HANGS = 200;
 /** Milliseconds in which an undisturbed majority must elect a leader, split votes included. */
 const ELECTION_LIMIT = 10_000;
+/** Bytes. With chunks of this size, even the swarm's small snapshots take many round trips. */
+const TINY_CHUNK = 100;
 
 /** The time during which a client's command was under way at its node. */
 export interface Span {
@@ -365,10 +367,23 @@ export class Availability {
     }
   }
 
+  /** Whether a new leader cannot serve yet, and sends a snapshot in tiny chunks over a slow link. */
+  awaitsSlowSnapshot({ leader, nodes }: Group): boolean {
+    if (leader?.replica.servesReads !== false) return false;
+    if (leader.server.settings.raftSnapshotReqMaxSize > TINY_CHUNK) return false;
+    return nodes.some(
+      (node) =>
+        (this.#distant.includes(node) || this.#distant.includes(leader)) &&
+        this.areLinked(node, leader) &&
+        leader.replica.raft.progressOf(node.server?.node.member?.self)?.state === 'snapshot',
+    );
+  }
+
   /** Without this, a group that never elects a leader would excuse its own errors. */
   #checkElection(group: Group, { candidates, leader }: Quorum): void {
     const { now, conditions } = this.#run;
-    const among = leader ? '' : candidates.map(({ name }) => name).join(' ');
+    const isElected = leader !== undefined || this.awaitsSlowSnapshot(group);
+    const among = isElected ? '' : candidates.map(({ name }) => name).join(' ');
     const election = this.#elections.get(group);
     if (among === '' || election?.among !== among)
       this.#elections.set(group, { among, since: now });

@@ -144,11 +144,13 @@ export class Observer {
   }
 
   #observeConditions(): void {
-    const { fleet, conditions } = this.#run;
+    const { fleet, conditions, availability } = this.#run;
     const { groups, nodes } = fleet;
     const replicas = nodes.flatMap(({ replica }) => replica ?? []);
     const lacksMajority = groups.some(({ hasMajority }) => !hasMajority);
-    conditions.observe('outage', lacksMajority || groups.some(takesOverSlowly));
+    const isTakingOver = (group: Group): boolean =>
+      takesOverSlowly(group) || availability.awaitsSlowSnapshot(group);
+    conditions.observe('outage', lacksMajority || groups.some(isTakingOver));
     conditions.observe('cold-start', lacksMajority);
     conditions.observe('no-holder', this.#hasGap || hasStrangers(fleet));
     conditions.observe(
