@@ -1,6 +1,6 @@
 /** One group's part of a command across groups: `prepare`, `decide` and `read` of slots/commit/SPEC.md. */
 
-import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { FIFTH_LEVEL, FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { refusalOf } from '../../budget/budget.ts';
@@ -155,7 +155,7 @@ function admission(
 ): 'ok' | 'busy' | 'fenced' | 'changed' {
   const { keyspace } = context;
   const { ledger } = keyspace.crossGroup;
-  const { call, id, since, timing } = part.head;
+  const { call, id, since, timing, writers = [] } = part.head;
   // A part at a fixed time runs under the lock that it already has.
   const isFixed = timing?.isFixed === true;
   // At level 3, a full table does not even let a transaction replace its own lock.
@@ -164,8 +164,11 @@ function admission(
   if (call === 'read' && id !== '') return ledger.locks.has(id) ? 'ok' : 'fenced';
   // An index from the future is one of the log that this group had before it was recovered.
   const isKnown = since !== undefined && since <= keyspace.index;
-  if (call === 'decide')
-    return isKnown ? ledger.mayDecide(id, isFixed ? NO_SLOTS : claim, since) : 'fenced';
+  if (call === 'decide') {
+    // Only a decision that other groups must apply is recorded. Below level 5 the others wait for room too.
+    const needsRoom = writers.length > 0 || keyspace.level < FIFTH_LEVEL;
+    return isKnown ? ledger.mayDecide(id, isFixed ? NO_SLOTS : claim, since, needsRoom) : 'fenced';
+  }
   if (ledger.conflict(claim) !== undefined) return 'busy';
   if (since === undefined) return 'ok';
   const hasChanged = part.keys.some(

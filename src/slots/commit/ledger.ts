@@ -129,10 +129,13 @@ export class Ledger {
       if (this.#locks.get(id)?.isShared) this.unlock(id);
   }
 
-  /** `since`: an index that this group had applied before the transaction asked for its first lock. */
-  mayDecide(id: string, claim: Claim, since: number): 'ok' | 'busy' | 'fenced' {
+  /**
+   * `since`: an index that this group had applied before the transaction asked for its first lock.
+   * `needsRoom`: it must wait while the table of decisions is full.
+   */
+  mayDecide(id: string, claim: Claim, since: number, needsRoom = true): 'ok' | 'busy' | 'fenced' {
     if ((this.#fences.get(fenceOf(id)) ?? 0) > since) return 'fenced';
-    const isFull = this.#decisions.size >= LIMITS.decisions;
+    const isFull = needsRoom && this.#decisions.size >= LIMITS.decisions;
     return isFull || this.conflict(claim, id) !== undefined ? 'busy' : 'ok';
   }
 

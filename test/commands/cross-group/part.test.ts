@@ -1,4 +1,5 @@
 import t from 'tap';
+import { LIMITS } from '../../../src/base/limits.ts';
 import { encodeHead, PART_READ, PART_WRITE } from '../../../src/commands/cross-group/format.ts';
 import { wholeTable } from '../../../src/commands/whole-table.ts';
 import { slotOfKey } from '../../../src/slots/key-slot.ts';
@@ -43,6 +44,18 @@ t.test('a change to another key does not disturb a read, but an unknown index do
   const { node, read, since } = group();
   node.call('SET', 'c', '9');
   t.same([read(since, 'mget a b'), read(since + 2, 'mget a b')], ['ok', 'changed']);
+});
+
+t.test('from level 5 on, a full table of decisions stops only those with writers', async (t) => {
+  const { node, part, since } = group();
+  node.keyspace.setSlots(stateWith({ ranges: [held('b', 0, 16_383)] }));
+  const { decisions } = LIMITS;
+  t.teardown(() => Object.assign(LIMITS, { decisions }));
+  Object.assign(LIMITS, { decisions: 0 });
+  const decide = (writers) => part({ call: 'decide', id: 't', since, writers }, ['incr a']);
+  t.same([decide(['a']), decide([])], ['busy', 'ok']);
+  node.keyspace.level = 4;
+  t.equal(decide([]), 'busy');
 });
 
 t.test('one failing check refuses the whole part', async (t) => {

@@ -101,6 +101,7 @@ t.test('locks, decisions and fences are bounded', async (t) => {
   for (let i = 0; i < LIMITS.decisions; i++) ledger.commit(decisionOf(`d${i}`));
   const free = claim([LIMITS.locks]);
   t.same([ledger.mayLock('t', free), ledger.mayDecide('t', free, 1)], [false, 'busy']);
+  t.equal(ledger.mayDecide('t', free, 1, false), 'ok', 'one that is not recorded');
   t.ok(ledger.mayLock('l0', free), 'a lock that replaces another needs no room');
   ledger.unlock('l0');
   ledger.forget('d0');
