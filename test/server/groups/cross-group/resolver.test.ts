@@ -1,0 +1,40 @@
+import t from 'tap';
+import { wholeTable } from '../../../../src/commands/whole-table.ts';
+import { Resolver } from '../../../../src/server/groups/cross-group/resolver.ts';
+import { Harness } from '../../../commands/harness.ts';
+
+/** The leader of group b, which has committed a transaction with these writers. Group c has left. */
+function leaderWith(writers: string[]) {
+  const { keyspace } = new Harness(wholeTable());
+  keyspace.crossGroup.ledger.commit({ id: 't', writers, time: 0 });
+  let [now, look] = [0, undefined];
+  const host = {
+    settings: { raftElectionTimeout: 100, raftProxyResponseTimeout: 1000 },
+    events: { memberTick: { add: (listener) => (look = listener) } },
+    now: () => now,
+  };
+  const group = (id) => ({ status: id === 'c' ? 'forgotten' : 'active' });
+  const store = { leader: {}, lastView: { state: { self: 'b' }, group } };
+  const calls: string[] = [];
+  const run = (flow) =>
+    calls.push(...flow.next().value.map(({ kind, group }) => `${kind} ${group}`));
+  new Resolver(host, store, { run });
+  /** Returns the first calls of the recoveries that begin at this time. */
+  return (time: number): string[] => {
+    now = time;
+    look({ keyspace });
+    return calls.splice(0);
+  };
+}
+
+t.test('a decision that is left over goes to the writers that are still there', async (t) => {
+  const callsAt = leaderWith(['a', 'c', 'd']);
+  t.same([callsAt(0), callsAt(999)], [[], []]);
+  t.same(callsAt(1000), ['commit a', 'commit d']);
+  t.same(callsAt(5000), [], 'one recovery at a time');
+});
+
+t.test('it is forgotten at once only if no other writer is left', async (t) => {
+  const callsAt = leaderWith(['b', 'c']);
+  t.same([callsAt(0), callsAt(1000)], [[], ['forget b']]);
+});
