@@ -137,6 +137,11 @@ export class Needs {
         stalled.some(({ slots }) => rangeAt(slots, slot)),
       );
     }
+    this.#pollGroups(groups, locks);
+  }
+
+  /** Records which groups have one of these locks, miss another group, or have released slots to one. */
+  #pollGroups(groups: readonly Group[], locks: readonly Lock[]): void {
     for (const group of groups) {
       const own = group.leader?.replica?.keyspace.crossGroup.ledger.locks;
       this.#periods.observe(
