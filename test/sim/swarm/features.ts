@@ -54,15 +54,10 @@ import { archive, COPIES, standby } from './copies/features.ts';
 import { sentinelFailover } from './copies/sentinel.ts';
 import { DEPLOYMENTS } from './deployments/features.ts';
 import { readdress } from './faults/addresses.ts';
-import {
-  inBatch,
-  inElection,
-  inFork,
-  inMove,
-  inTransaction,
-  inTransfer,
-  inWrite,
-} from './faults/aimed.ts';
+import { inElection, inFork, inTransfer } from './faults/aimed/elections.ts';
+import { inMove } from './faults/aimed/moves.ts';
+import { inBatch, inTransaction } from './faults/aimed/transactions.ts';
+import { inWrite } from './faults/aimed/writes.ts';
 import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
 import { clone } from './faults/clones.ts';
 import { damage, damageAll } from './faults/damage.ts';

@@ -1,6 +1,7 @@
 import type { Prng } from '../../../../src/base/prng.ts';
 import type { Draft } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
+import { slotOf, TAGS } from '../keys.ts';
 import { anyScale, pick } from '../random.ts';
 import type { Run } from '../run.ts';
 
@@ -43,6 +44,12 @@ export function awaitGroupOf(run: Run, random: Prng, size: number): Promise<Grou
 
 export function anyGroup(run: Run, random: Prng): Group | undefined {
   return pick(random, run.fleet.groups);
+}
+
+/** The tags of the group's slots, or all if it has none. */
+export function tagsOf(group: Group): readonly string[] {
+  const tags = TAGS.filter((tag) => group.serves(slotOf(tag)));
+  return tags.length > 0 ? tags : TAGS;
 }
 
 /** A running one: a leader half of the time. */

@@ -1,11 +1,14 @@
-/** What the faults of `aimed.ts` do to the nodes that take part in a moment. */
-import type { Prng } from '../../../../src/base/prng.ts';
-import type { Node } from '../fleet.ts';
-import { between, pick, shuffled } from '../random.ts';
-import type { Run } from '../run.ts';
-import { slowSyncs } from './disks.ts';
-import { disconnect, separate } from './network.ts';
-import { keepDown, keepPaused } from './processes.ts';
+/**
+ * The faults of this folder wait for the moments that matter. Each of those lasts about a millisecond, so a
+ * fault at a random time would hardly ever meet one. This is what they then do to the nodes that take part.
+ */
+import type { Prng } from '../../../../../src/base/prng.ts';
+import type { Node } from '../../fleet.ts';
+import { between, pick, shuffled } from '../../random.ts';
+import type { Run } from '../../run.ts';
+import { slowSyncs } from '../disks.ts';
+import { disconnect, separate } from '../network.ts';
+import { keepDown, keepPaused } from '../processes.ts';
 
 /** Milliseconds between two looks for a moment, and for which a fault waits for it. */
 export const LOOK = 0.2;

@@ -1,0 +1,119 @@
+/** Faults while a group changes its leader. */
+import type { Prng } from '../../../../../src/base/prng.ts';
+import { Connection } from '../../connection.ts';
+import type { Feature } from '../../feature.ts';
+import type { Group, Node } from '../../fleet.ts';
+import { slotOf, TAGS } from '../../keys.ts';
+import { anyScale, between, pick, shuffled } from '../../random.ts';
+import type { Run } from '../../run.ts';
+import { slowSyncs } from '../disks.ts';
+import { separate } from '../network.ts';
+import { keepDown } from '../processes.ts';
+import { awaitGroupOf, hasSpareCopy } from '../targets.ts';
+import { LOOK, type Moment, PATIENCE, strikeAt } from './strikes.ts';
+
+/** A node asks for votes, or has won and has yet to commit an entry. */
+function electionIn(group: Group, random: Prng): Moment {
+  const isCampaigning = random.chance(0.5);
+  const isDue = ({ replica }: Node): boolean =>
+    isCampaigning
+      ? replica?.raft.role === 'candidate'
+      : replica?.isLeader && replica.raft.commit < replica.raft.leadershipStart;
+  return () => {
+    const candidate = group.nodes.find(isDue);
+    return candidate === undefined ? [] : [candidate, ...group.nodes];
+  };
+}
+
+export const inElection: Feature = {
+  name: 'aim-at-election',
+  chance: 0.4,
+  fits: hasSpareCopy,
+  async run(run, random) {
+    const group = await awaitGroupOf(run, random, 2);
+    if (group === undefined) return false;
+    const { leader, nodes } = group;
+    // One follower lacks the last entries, so it must not win.
+    const behind = pick(
+      random,
+      nodes.filter((node) => node !== leader),
+    );
+    run.stir();
+    if (random.chance(0.5)) await separate(run, [behind], 30, { others: [leader] });
+    const loss = random.chance(0.5)
+      ? keepDown(run, random, [leader], random.below(1000))
+      : separate(run, [leader], between(random, 1500, 2500));
+    // With slow disks, the new leader is asked for reads long before it has committed an entry.
+    const slow = random.chance(0.3) ? nodes.filter((node) => node !== leader) : [];
+    const syncs = slow.map((node) => slowSyncs(run, node, between(random, 50, 150), 2500));
+    const hasStruck = await strikeAt(run, random, electionIn(group, random));
+    await Promise.all([loss, ...syncs]);
+    return hasStruck;
+  },
+};
+
+export const inTransfer: Feature = {
+  name: 'aim-at-transfer',
+  chance: 0.4,
+  fits: hasSpareCopy,
+  async run(run, random) {
+    const group = await awaitGroupOf(run, random, 2);
+    if (group === undefined) return false;
+    const { leader } = group;
+    const transfer = run.conditions.during('outage', () => run.ask(leader, 'RAFT.TRANSFER_LEADER'));
+    const hasStruck = await strikeAt(run, random, () => {
+      const target = leader.replica?.raft.transferTarget;
+      return target ? [leader, group.nodes.find(({ replica }) => replica?.self === target)] : [];
+    });
+    await transfer;
+    return hasStruck;
+  },
+};
+
+/** Sends the node a pipeline of writes that change nothing. */
+async function fillLog(run: Run, random: Prng, node: Node): Promise<void> {
+  const tag = TAGS.find((one) => node.group?.serves(slotOf(one)));
+  if (tag === undefined) return;
+  const connection = new Connection(run, random, { node });
+  const write = ['DEL', `${run.keys.prefix(tag)}absent`];
+  await connection.send(new Array(anyScale(random, 2, 20)).fill(write));
+  connection.close();
+}
+
+/**
+ * A leader is cut off while its log grows. It returns as soon as its successor has committed an entry.
+ * Mostly the successor dies just then, so that the next election is between logs that have forked.
+ */
+export const inFork: Feature = {
+  name: 'aim-at-fork',
+  chance: 0.4,
+  weight: 2,
+  fits: ({ shape }) => shape.groups.some((size) => size > 2),
+  async run(run, random) {
+    const group = await awaitGroupOf(run, random, 3);
+    if (group === undefined) return false;
+    const { leader } = group;
+    const findSuccessor = (): Node | undefined =>
+      group.nodes.find((node) => node !== leader && node.replica?.isEstablished);
+    // In a group of five, one follower gets the leader's entries, which can still not be committed.
+    const [follower, ...others] = shuffled(random, group.nodes).filter((node) => node !== leader);
+    const side = others.length > 2 && random.chance(0.7) ? [leader, follower] : [leader];
+    const apart = separate(run, side, () =>
+      run.tasks.until(() => run.isCalming || findSuccessor(), PATIENCE, LOOK),
+    );
+    run.stir();
+    // Its log is to get longer than that of its successor.
+    run.tasks.spawn(() => fillLog(run, random, leader));
+    await apart;
+    const successor = findSuccessor();
+    if (successor === undefined) return false;
+    if (random.chance(0.25)) return true;
+    const loss = keepDown(run, random, [successor], between(random, 1500, 3000));
+    // Left alone, the node with the newer log would nearly always ask for votes first.
+    for (let left = random.below(4); left > 0; left--) {
+      await run.sleep(random.below(300));
+      await run.conditions.during('outage', () => run.ask(leader, 'RAFT.TIMEOUT_NOW'));
+    }
+    return loss;
+  },
+};
