@@ -9,6 +9,7 @@ import { Periods } from './periods.ts';
  * - `full-disk`, `slow-disk`, `memory`: a node lacks space, or waits for its disk.
  * - `full-log`: writes wait while a leader, or a member that it needs, makes room in its log.
  * - `full-ledger`: a group has as many locks or decisions of transactions as it may.
+ * - `old-full-ledger`: such a group is below feature level 5, so its own transactions wait too.
  * - `failing-snapshots`: a node's snapshots fail.
  * - `shortage`: after such a fault, a node is at its disk reserve or cannot compact its full log.
  * - `load`, `following`: a group loads a dataset, or is a replica of another server.
@@ -31,6 +32,7 @@ export type Condition =
   | 'failing-snapshots'
   | 'shortage'
   | 'full-ledger'
+  | 'old-full-ledger'
   | 'memory'
   | 'load'
   | 'following'

@@ -166,7 +166,9 @@ t.test('a lock wait may end in an error only after its full time, and over a slo
       await run.sleep(12_000);
       t.notOk(accepts(run, node, '{a}', { reply, took: 3400 }));
       run.availability.delay(node);
-      await run.sleep(3400);
+      await run.sleep(400);
+      t.notOk(accepts(run, node, '{a}', { reply, took: 3400 }), 'the link was mostly fast');
+      await run.sleep(3000);
       t.ok(accepts(run, node, '{a}', { reply, took: 3400 }));
       t.notOk(accepts(run, node, '{a}', { reply, took: 3000 }));
     },

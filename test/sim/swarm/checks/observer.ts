@@ -159,7 +159,12 @@ export class Observer {
     );
     const isOld = lacksMajority || replicas.some(({ keyspace }) => keyspace.level < 3);
     conditions.observe('old-level', isOld && levelOf(this.#run.scenario) < 3);
-    conditions.observe('full-ledger', groups.some(hasFullLedger));
+    const full = groups.filter(hasFullLedger);
+    conditions.observe('full-ledger', full.length > 0);
+    conditions.observe(
+      'old-full-ledger',
+      full.some(({ leader }) => leader.replica.keyspace.level < 5),
+    );
     conditions.observe('clock-wait', conditions.held(['wrong-clock'], 0) && awaitsClock(groups));
     conditions.observe('memory', nodes.some(isNearlyFull));
     conditions.observe(

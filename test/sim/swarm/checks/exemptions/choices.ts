@@ -126,7 +126,7 @@ export const CHOICES: readonly Exemption[] = [
       const { run, node, needed, start, end } = trial;
       const wait = LOCK_WAIT_SHARE * Number(node.settings['raft.proxy-response-timeout']);
       const delayed = run.availability.delayedTime([...needed.groups, ...needed.deciders], trial);
-      return end - start >= wait && end - start - delayed < wait;
+      return end - start >= wait && end - start - delayed < wait / 2;
     },
   },
   {

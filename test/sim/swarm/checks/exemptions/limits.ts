@@ -2,7 +2,6 @@ import { DISK_LOW, SNAPSHOTS_FAIL } from '../../../../../src/replica/space/verdi
 import { THIS_BUILD } from '../../../builds.ts';
 import { blockingTime } from '../../clients/commands.ts';
 import { SCRIPTS, WRITE_SECOND } from '../../clients/family-scripts.ts';
-import { levelOf } from '../../settings.ts';
 import { asksFormerHolder, isNearlyFull } from '../needs.ts';
 import { LATE, type Trial } from '../trial.ts';
 import { DISCONNECTED, type Exemption } from './exemption.ts';
@@ -62,7 +61,7 @@ export const AT_LIMITS: readonly Exemption[] = [
     errors: /^(NO-REPLY timeout|LATE|TRYAGAIN)/,
     applies: (trial) =>
       trial.isStandalone &&
-      (trial.needed.spansGroups || levelOf(trial.run.scenario) < 5) &&
+      (trial.needed.spansGroups || trial.held('old-full-ledger')) &&
       trial.end - trial.start > LATE &&
       trial.held('full-ledger') &&
       trial.held('outage', 'no-holder', 'lag'),
