@@ -23,9 +23,10 @@ interface Member {
   changedVotersAt: number;
   /** The last term in which it has told another node to campaign. */
   handedOverIn: number;
-  /** When it has last confirmed its term to another, and when a leader last got its request for an index. */
+  /** When it has last confirmed its term to another. */
   answeredAt: number;
-  askedAt: number;
+  /** For each term, when its leader has last got this member's request for a read index. */
+  readonly askedAt: Map<number, number>;
 }
 
 const votersOf = ({ members }: Configuration): number[] =>
@@ -71,15 +72,16 @@ export class Consensus {
   }
 
   /** The leader counts for the follower's read, even if it has stepped down when its answer arrives. */
-  askedForIndex({ self, isLeader }: Replica, follower: number): void {
-    if (isLeader) this.#members.get(self).answeredAt = this.#run.now;
-    const member = this.#members.get(follower);
-    if (member !== undefined) member.askedAt = this.#run.now;
+  askedForIndex({ self, isLeader, raft }: Replica, follower: number): void {
+    if (!isLeader) return;
+    this.#members.get(self).answeredAt = this.#run.now;
+    this.#members.get(follower)?.askedAt.set(raft.term, this.#run.now);
   }
 
-  /** Whether a leader has got a request for a read index from this follower since then. */
-  hasAskedSince(time: number, follower: number): boolean {
-    return this.#members.get(follower).askedAt >= time;
+  /** The earliest term whose leader this follower has asked for a read index since then; Infinity: none. */
+  termAskedSince(time: number, follower: number): number {
+    const asked = [...this.#members.get(follower).askedAt].filter(([, at]) => at >= time);
+    return Math.min(...asked.map(([term]) => term));
   }
 
   /** A new process must know what the member's earlier ones have promised. */
@@ -93,7 +95,7 @@ export class Consensus {
       changedVotersAt: 0,
       handedOverIn: 0,
       answeredAt: -1,
-      askedAt: -1,
+      askedAt: new Map(),
     };
     this.#members.set(self, Object.assign(member, { node, replica, log, led: null }));
     // A witness is found only by a poll, and may have answered since its start.

@@ -85,7 +85,8 @@ function lackOf(consensus: Consensus, transactions: Transactions, read: Read): s
   const { at, ledTerm, hasLease, confirming } = proof;
   if (raft.termAt(applied) < ledTerm) return 'an entry of its own term';
   if (!hasLease && !consensus.hasQuorumSince(at, replica, confirming)) return 'a quorum';
-  return !read.usesReadIndex || consensus.hasAskedSince(at, self)
-    ? null
-    : 'a read index that it has asked for since';
+  if (!read.usesReadIndex) return null;
+  const askedTerm = consensus.termAskedSince(at, self);
+  if (askedTerm === Number.POSITIVE_INFINITY) return 'a read index that it has asked for since';
+  return raft.termAt(applied) < askedTerm ? "an entry of its leader's term" : null;
 }

@@ -2,7 +2,7 @@
 import type { PartRequest } from '../../../../src/commands/cross-group/format.ts';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
 import type { KeyChange } from '../../../../src/keyspace/observer.ts';
-import type { Lock } from '../../../../src/slots/commit/ledger.ts';
+import type { Ledger, Lock } from '../../../../src/slots/commit/ledger.ts';
 import type { Group } from '../fleet.ts';
 import type { Run } from '../run.ts';
 
@@ -60,6 +60,10 @@ export class Transactions {
   /** The transactions that their homes have committed. */
   readonly #decided: Map<string, Decided> = new Map();
   readonly #mustAbort: Set<string> = new Set();
+  /** For each home, the transactions that it has said have not committed, with the entry that said so. */
+  readonly #denied: Map<Group, Map<string, number>> = new Map();
+  /** A member gets a new ledger with each snapshot that it loads. These have been checked. */
+  readonly #ledgers: WeakSet<Ledger> = new WeakSet();
   /** The transactions with a shared lock that has ended, or that a timeout would end, and its group. */
   readonly #unprotected: Map<string, Group> = new Map();
 
@@ -89,6 +93,7 @@ export class Transactions {
     this.#changedAt.delete(group);
     this.#views.delete(group);
     this.#sizes.delete(group);
+    this.#denied.delete(group);
   }
 
   /** Called when any member has applied an entry. One that has loaded a snapshot must not lack a record. */
@@ -99,6 +104,10 @@ export class Transactions {
     if (!sizes.has(index)) sizes.set(index, own);
     if (sizes.get(index) !== own)
       this.#fail(group, `has ${own} on a member at entry ${index}, and had ${sizes.get(index)}`);
+    if (this.#ledgers.has(ledger)) return;
+    this.#ledgers.add(ledger);
+    for (const [id, at] of this.#denied.get(group) ?? [])
+      if (at <= index) this.#checkDenied(group, ledger, id, at);
   }
 
   /** Called when the first member of the group has applied an entry. */
@@ -204,6 +213,12 @@ export class Transactions {
   #checkInquiry(home: Group, { crossGroup: { ledger } }: Keyspace, { index, text }: Applied): void {
     const [, id] = this.#hasLocks ? (INQUIRY.exec(text()) ?? []) : [];
     if (id === undefined || ledger.decisions.has(id)) return;
+    if (!this.#denied.has(home)) this.#denied.set(home, new Map());
+    this.#denied.get(home).set(id, index);
+    this.#checkDenied(home, ledger, id, index);
+  }
+
+  #checkDenied(home: Group, ledger: Ledger, id: string, index: number): void {
     if (ledger.mayDecide(id, { slots: [], isShared: true }, index - 1) !== 'fenced')
       this.#fail(home, `may still commit ${id}, after it has said that it has not`);
   }
