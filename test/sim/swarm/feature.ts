@@ -25,6 +25,8 @@ export interface Use {
 export interface Step extends Use {
   /** Milliseconds after the clients have started. */
   readonly at: number;
+  /** It first waits for the cluster to get over the earlier steps, and the later ones move with it. */
+  readonly awaitsCalm?: true;
 }
 
 /** All that decides a run, as plain data. */

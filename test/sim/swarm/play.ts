@@ -13,6 +13,8 @@ const LAST_STEP = 12_000;
 const LEAST_DURATION = 3000;
 /** Clients are woken this long before a step, so that it finds commands under way. */
 const LEAD = 3;
+/** The longest wait of a step for earlier ones. It meets those that last longer. */
+const CALM_LIMIT = 6000;
 /** For actions, and then for clients, to end. */
 const END_LIMIT = 120_000;
 
@@ -65,6 +67,7 @@ async function phases(run: Run): Promise<void> {
   for (const use of scenario.clients) clients.start(use);
   for (const step of scenario.steps) {
     await run.sleep(Math.max(0, start + step.at - LEAD - run.now));
+    if (step.awaitsCalm) start += await awaitCalm(run, steps);
     run.stir();
     await run.sleep(Math.max(0, start + step.at - run.now));
     run.say(`step ${step.name}`);
@@ -83,6 +86,15 @@ async function phases(run: Run): Promise<void> {
   await recover(run, []);
 }
 
+/** Waits until the steps have ended and all groups are whole again. Returns how many ms that took. */
+async function awaitCalm(run: Run, steps: Uses): Promise<number> {
+  const since = run.now;
+  const isCalm = (): boolean =>
+    !steps.isDisturbing && run.fleet.groups.every(({ isWhole }) => isWhole);
+  await run.tasks.until(isCalm, CALM_LIMIT, 100);
+  return run.now - since;
+}
+
 function featuresOf(uses: readonly Use[]): Feature[] {
   return [...new Set(uses.map(({ name }) => name))].map(featureNamed);
 }
@@ -98,6 +110,10 @@ class Uses {
 
   get isIdle(): boolean {
     return this.#running.size === 0;
+  }
+
+  get isDisturbing(): boolean {
+    return featuresOf([...this.#running]).some(({ isBackground }) => !isBackground);
   }
 
   start(use: Use): Promise<unknown> {

@@ -43,6 +43,8 @@ interface Rhythm {
   readonly count: (random: Prng) => number;
   /** Milliseconds between two steps. */
   readonly gap: (random: Prng) => number;
+  /** The share of the steps that wait for the end of earlier ones. */
+  readonly calmShare?: number;
 }
 
 /** Many gaps are short, so that steps overlap. */
@@ -52,13 +54,18 @@ const USUAL_RHYTHM: Rhythm = {
 };
 /** An aimed fault needs a cluster that works, so the last one should mostly be over. */
 const NARROW_RHYTHM: Rhythm = {
-  count: (random) => between(random, 8, 14),
-  gap: (random) => (random.chance(0.25) ? USUAL_RHYTHM.gap(random) : between(random, 700, 2200)),
+  count: (random) => between(random, 7, 11),
+  gap: (random) => between(random, 1, 400),
+  calmShare: 0.85,
 };
 
 /** The chance of a theme's features, and the factor for that of the others. */
 const USUAL_THEME = { own: 0.7, others: 0.3 };
-const NARROW_THEME = { own: 0.85, others: 0.08 };
+const NARROW_THEME = { own: 0.9, others: 0.08 };
+
+/** So many seeds in a row have each theme exactly by its share. The stride spreads them evenly. */
+const THEME_CYCLE = 50;
+const THEME_STRIDE = 31;
 
 /** Narrows a search. */
 export interface Focus {
@@ -77,7 +84,7 @@ export interface Focus {
  */
 export function drawScenario(seed: number, focus: Focus = {}): Scenario {
   const random = new Prng(0x5a, seed);
-  const theme = drawTheme(random);
+  const theme = themeOf(seed);
   const base = pick(random, theme?.shapes ?? SHAPES.filter(theme?.fits ?? (() => true)));
   const isNarrow = theme?.isNarrow === true;
   const hasGap =
@@ -129,8 +136,9 @@ export function drawScenario(seed: number, focus: Focus = {}): Scenario {
   };
 }
 
-function drawTheme(random: Prng): Theme | null {
-  let left = random.float();
+/** Themes take turns, so that even a short search has its share of each. */
+function themeOf(seed: number): Theme | null {
+  let left = ((((seed % THEME_CYCLE) * THEME_STRIDE) % THEME_CYCLE) + 0.5) / THEME_CYCLE;
   for (const theme of Object.values(THEMES)) {
     left -= theme.share;
     if (left < 0) return theme;
@@ -161,14 +169,17 @@ function weighted(features: readonly Feature[]): Feature[] {
 function drawSteps(
   random: Prng,
   kinds: readonly (readonly Feature[])[],
-  { count, gap } = USUAL_RHYTHM,
+  { count, gap, calmShare } = USUAL_RHYTHM,
 ): Step[] {
   const available = kinds.filter((features) => features.length > 0);
   if (available.length === 0) return [];
   let at = START;
-  const steps = Array.from({ length: count(random) }, () => {
+  const steps = Array.from({ length: count(random) }, (): Step => {
     at += gap(random);
-    return { at, name: pick(random, pick(random, available)).name, seed: random.uint32() };
+    const step = { at, name: pick(random, pick(random, available)).name, seed: random.uint32() };
+    return calmShare !== undefined && random.chance(calmShare)
+      ? { ...step, awaitsCalm: true }
+      : step;
   });
   const background = [...new Set(available.flat())]
     .filter(({ isBackground }) => isBackground && random.chance(0.6))
