@@ -50,7 +50,7 @@ export const SETTINGS: readonly Setting[] = [
   { chance: 0.15, draw: () => ({ 'raft.election-hold': '0' }) },
   {
     // With these, a node gives a call up while its client is still waiting.
-    chance: ({ features }) => (features.includes('aim-at-batch') ? 0.5 : 0),
+    chance: ({ features }) => (features.includes('aim-at-batch') ? 0.7 : 0),
     draw: () => ({ 'raft.election-hold': '3000', 'raft.proxy-response-timeout': '4000' }),
   },
   {

@@ -14,15 +14,17 @@ import { finalRead, repeat } from './pace.ts';
 const MAX_PIPELINE = 12;
 /** Each pipeline has one of these shares of reads. */
 const READS = [0, 0, 0.3, 0.5, 1];
-/** And one of these shares of its writes are scripts. */
+/** And one of these shares of its writes, and of its reads of several keys, are scripts. */
 const SCRIPTS = [0, 0, 0, 0.5, 1];
 /** A node cannot tell that it uses no other key, so the standalone port sends it in chains. */
 const SCRIPT = "return redis.call('APPEND', KEYS[#KEYS], ARGV[1])";
+/** Its node must fetch the keys of other groups, which takes shared locks there. */
+const READ_SCRIPT = "return redis.call('MGET', unpack(KEYS))";
 /** The end of a write in a log entry. A move carries tokens too, but not as commands. */
 const APPENDS = /\r\n\S+journal\r\n\$\d+\r\n(\d+);/g;
 
 interface Mix {
-  /** About this share of the commands are reads, and of the writes are scripts. */
+  /** About this share of the commands are reads, and this share are scripts. */
   readonly reads?: number;
   readonly scripts?: number;
   readonly tags?: readonly string[];
@@ -38,7 +40,11 @@ function noteOrder(run: Run, { changes, text }: Applied): void {
 }
 
 function wordsOf(command: Write | Read, asScript: boolean): Words {
-  if (!isWrite(command)) return [command.keys.length > 1 ? 'MGET' : 'GET', ...command.keys];
+  if (!isWrite(command)) {
+    const { keys } = command;
+    if (keys.length === 1) return ['GET', ...keys];
+    return [...(asScript ? ['EVAL_RO', READ_SCRIPT, `${keys.length}`] : ['MGET']), ...keys];
+  }
   return [...(asScript ? ['EVAL', SCRIPT, '1'] : ['APPEND']), command.key, `${command.token};`];
 }
 
@@ -83,6 +89,14 @@ export class JournalClient {
     const words = commands.map((command) => wordsOf(command, random.chance(scripts)));
     const results = await this.connection.send(words);
     for (const [i, command] of commands.entries()) command.result = results[i];
+  }
+
+  /** Reads all journals in one script. */
+  async audit(): Promise<void> {
+    const read: Read = { keys: TAGS.map((tag) => this.#anyKey([tag])) };
+    const { losses } = this.#run.keys;
+    this.#run.state(newJournals).pipelines.push({ commands: [read], applied: 0, losses });
+    [read.result] = await this.connection.send([wordsOf(read, true)]);
   }
 
   #anyKey(tags: readonly string[]): string {

@@ -2,7 +2,7 @@ import type { Prng } from '../../../../../src/base/prng.ts';
 import type { Connection, Words } from '../../connection.ts';
 import { between, pick, shuffled } from '../../random.ts';
 import { inTransaction } from '../commands.ts';
-import { hasSucceeded, lastOf, Spread, spreadFeature } from './spread.ts';
+import { hasSucceeded, Spread, spreadFeature } from './spread.ts';
 
 /** It reads both accounts first, so that a refusal of either key changes nothing. */
 const transfer = (from: string, to: string): string => `
@@ -42,7 +42,9 @@ class Bank extends Spread {
           [['EVAL', transfer('ARGV[2]', 'ARGV[3]'), '0', `${amount}`, from, to]],
         ]);
     if (commands === null) return connection.close();
-    const result = await lastOf(connection, commands);
+    // With reads behind it, the node tries to run the pipeline as one batch.
+    const behind = random.chance(0.3) ? this.reads : [];
+    const result = (await connection.send([...commands, ...behind]))[commands.length - 1];
     if (hasSucceeded(result) && result.value !== null) this.run.count('bank transfers');
   }
 }

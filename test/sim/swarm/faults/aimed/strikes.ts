@@ -13,6 +13,8 @@ import { keepDown, keepPaused } from '../processes.ts';
 /** Milliseconds between two looks for a moment, and for which a fault waits for it. */
 export const LOOK = 0.2;
 export const PATIENCE = 3000;
+/** The default of `raft.election-hold`, and the four election timeouts that a node adds to it. */
+const LONGEST_HOLD = 7000;
 
 /** Returns the nodes that have a part in a moment, or none if it has not come. */
 export type Moment = () => readonly (Node | undefined)[];
@@ -29,7 +31,7 @@ async function crash(run: Run, random: Prng, node: Node): Promise<unknown> {
   return keepDown(run, random, [node], lasting(random));
 }
 
-function compact(run: Run, node: Node): Promise<unknown> {
+export function compact(run: Run, node: Node): Promise<unknown> {
   return run.ask(node, 'RAFT.DEBUG', 'COMPACT');
 }
 
@@ -83,10 +85,29 @@ function cutGroup(run: Run, random: Prng, node: Node, parties: readonly Node[]):
   return separate(run, node.group.nodes, lasting(random, 0.3));
 }
 
-/** The same for longer than any call waits for a leader, or even for an answer. */
-function strandGroup(run: Run, random: Prng, { group }: Node): Promise<unknown> {
-  const length = random.chance(0.7) ? between(random, 4200, 6000) : lasting(random, 1);
+/** Longer than a call waits for a leader, and mostly longer than it waits for an answer. */
+function outlastingCalls(run: Run, random: Prng): number {
+  const timeout = Number(run.scenario.settings['raft.proxy-response-timeout'] ?? 10_000);
+  return Math.max(LONGEST_HOLD, random.chance(0.6) ? timeout : 0) + between(random, 100, 700);
+}
+
+/** The node's group is cut off until the calls to it and from it have been given up. */
+export function strandGroup(run: Run, random: Prng, { group }: Node): Promise<unknown> {
+  // A group asks about a lock only after an election timeout, and that call must be given up too.
+  const length = outlastingCalls(run, random) + 1200;
   return separate(run, group?.nodes ?? [], length);
+}
+
+/** The caller's calls still reach the group of `callee`, but it gets no answer until it has given up. */
+export function loseAnswers(run: Run, random: Prng, callee: Node, caller: Node): Promise<unknown> {
+  const side = (callee.group?.nodes ?? []).filter((node) => node !== caller);
+  const lose = async (): Promise<void> => {
+    await run.hold(between(random, 5, 50));
+    // The caller's wait counts from the loss of its connection.
+    disconnect(run, caller, side, 'both');
+    await run.hold(outlastingCalls(run, random));
+  };
+  return separate(run, side, lose, { others: [caller], isOneWay: true });
 }
 
 type Strike = (run: Run, random: Prng, node: Node, parties: readonly Node[]) => Promise<unknown>;
@@ -108,21 +129,37 @@ export const RESETS: readonly Strike[] = [reset];
 /** The caller must go on without an answer. */
 export const SILENCES: readonly Strike[] = [strandGroup];
 
-/** Waits for a moment, and strikes one or two of its nodes within the next millisecond. */
+/** Wakes the clients, and waits until `find` returns something. Undefined: that moment has not come. */
+export async function awaitMoment<T>(run: Run, find: () => T | undefined): Promise<T | undefined> {
+  run.stir();
+  await run.tasks.until(() => run.isCalming || find() !== undefined, PATIENCE, LOOK);
+  return run.isCalming ? undefined : find();
+}
+
+/** Strikes one or two of these nodes within the next millisecond. */
+export async function strike(
+  run: Run,
+  random: Prng,
+  parties: readonly Node[],
+  strikes: readonly Strike[] = ALL,
+): Promise<boolean> {
+  const targets = new Set(shuffled(random, parties).slice(0, random.chance(0.2) ? 2 : 1));
+  await run.sleep(random.float() * pick(random, [0, 1]));
+  const running = [...targets].filter(({ machine }) => machine.running);
+  await Promise.all(running.map((node) => pick(random, strikes)(run, random, node, parties)));
+  return running.length > 0;
+}
+
+/** Waits for a moment, and strikes nodes that have a part in it. */
 export async function strikeAt(
   run: Run,
   random: Prng,
   moment: Moment,
   strikes: readonly Strike[] = ALL,
 ): Promise<boolean> {
-  run.stir();
-  const nodes = (): Node[] => moment().filter((node) => node?.machine.running);
-  await run.tasks.until(() => run.isCalming || nodes().length > 0, PATIENCE, LOOK);
-  const parties = nodes();
-  if (run.isCalming || parties.length === 0) return false;
-  const targets = new Set(shuffled(random, parties).slice(0, random.chance(0.2) ? 2 : 1));
-  await run.sleep(random.float() * pick(random, [0, 1]));
-  const running = [...targets].filter(({ machine }) => machine.running);
-  await Promise.all(running.map((node) => pick(random, strikes)(run, random, node, parties)));
-  return running.length > 0;
+  const parties = await awaitMoment(run, () => {
+    const nodes = moment().filter((node) => node?.machine.running);
+    return nodes.length > 0 ? nodes : undefined;
+  });
+  return parties !== undefined && strike(run, random, parties, strikes);
 }

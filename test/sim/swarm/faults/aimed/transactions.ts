@@ -4,11 +4,24 @@ import { JournalClient, journals } from '../../clients/journals.ts';
 import type { Feature } from '../../feature.ts';
 import type { Node } from '../../fleet.ts';
 import { TAGS } from '../../keys.ts';
-import { between, pick } from '../../random.ts';
+import { between, pick, shuffled } from '../../random.ts';
 import type { Run } from '../../run.ts';
 import { hasStandalonePort, levelOf } from '../../settings.ts';
+import { separate } from '../network.ts';
 import { awaitGroupOf, tagsOf } from '../targets.ts';
-import { delayCommit, type Moment, SILENCES, strikeAt } from './strikes.ts';
+import {
+  awaitMoment,
+  delayCommit,
+  loseAnswers,
+  type Moment,
+  SILENCES,
+  strandGroup,
+  strike,
+  strikeAt,
+} from './strikes.ts';
+
+/** The id of a transaction begins with so many characters of its coordinator's run id. */
+const ID_PREFIX = 12;
 
 /** Reads and writes of one group run as a batch, whose decision is slow, or never gets back to its node. */
 export const inBatch: Feature = {
@@ -38,58 +51,115 @@ export const inBatch: Feature = {
 };
 
 /** While a transaction is `deciding`, all its groups have answered, and its home is storing an entry. */
-const STAGES = ['prepared', 'deciding', 'decided'] as const;
+type Stage = 'prepared' | 'deciding' | 'decided';
 
-/** For each write that a group has prepared for another: the leaders of both. */
-function transactionsAt(
+/** The client's node, and the leaders of the home and of a group that has prepared a write for it. */
+interface Parties {
+  readonly coordinator: Node;
+  readonly home: Node;
+  readonly writer: Node;
+}
+
+interface Aim {
+  readonly stage: Stage;
+  /** A coordinator that leads the home group needs no call to learn the decision. */
+  readonly needsFollower?: true;
+  hit(run: Run, random: Prng, parties: Parties): Promise<unknown>;
+}
+
+/** Any fault at any party. The one that gets the next call is twice as likely. */
+function anyFault(stage: Stage, callee: keyof Parties): Aim {
+  return {
+    stage,
+    hit: (run, random, parties) =>
+      strike(run, random, [...Object.values(parties), parties[callee]]),
+  };
+}
+
+/** The writer can neither be told of the commit nor ask for it, so it must wait, and the home must keep it. */
+function strandWriter(stage: Stage): Aim {
+  return { stage, hit: (run, random, { writer }) => strandGroup(run, random, writer) };
+}
+
+const AIMS: readonly Aim[] = [
+  anyFault('prepared', 'home'),
+  anyFault('deciding', 'writer'),
+  anyFault('decided', 'writer'),
+  // The decision takes longer than a batch waits for it.
+  { stage: 'prepared', hit: (run, random, { home }) => delayCommit(run, random, home) },
+  // The coordinator never learns the decision, and could still tell the writers to abort.
+  {
+    stage: 'prepared',
+    needsFollower: true,
+    hit: (run, random, { home, coordinator }) => loseAnswers(run, random, home, coordinator),
+  },
+  strandWriter('deciding'),
+  strandWriter('decided'),
+];
+
+/** Finds a write of this coordinator that a group has prepared for another. */
+function transactionAt(
   { fleet: { groups } }: Run,
-  stage: (typeof STAGES)[number],
-): { writer: Node; home: Node }[] {
-  return groups.flatMap(({ leader: writer }) =>
-    [...(writer?.replica.keyspace.crossGroup.ledger.locks.values() ?? [])].flatMap((lock) => {
+  coordinator: Node,
+  stage: Stage,
+): Parties | undefined {
+  const prefix = coordinator.server?.runId.slice(0, ID_PREFIX);
+  for (const { leader: writer } of groups) {
+    for (const lock of writer?.replica.keyspace.crossGroup.ledger.locks.values() ?? []) {
       const home = groups.find(({ id }) => id === lock.home)?.leader;
-      if (lock.isShared || home === undefined || home === writer) return [];
+      if (lock.isShared || !lock.id.startsWith(prefix) || !home || home === writer) continue;
       const { keyspace, applied, raft } = home.replica;
       const isDecided = keyspace.crossGroup.ledger.decisions.has(lock.id);
       const present = isDecided ? 'decided' : applied < raft.last ? 'deciding' : 'prepared';
-      return present === stage ? [{ writer, home }] : [];
-    }),
-  );
+      if (present === stage) return { coordinator, home, writer };
+    }
+  }
+  return undefined;
 }
 
 async function strikeTransaction(run: Run, random: Prng): Promise<boolean> {
-  const { fleet } = run;
-  const coordinator = pick(
-    random,
-    fleet.nodes.filter(({ isVoter }) => isVoter),
-  );
+  const voters = run.fleet.nodes.filter(({ isVoter }) => isVoter);
+  const followers = voters.filter(({ leads }) => !leads);
+  const { stage, needsFollower, hit } = pick(random, AIMS);
+  const coordinator = pick(random, needsFollower && followers.length > 0 ? followers : voters);
   if (coordinator === undefined) return false;
   // The other clients may not write across groups just now. A pipeline runs as one transaction too.
   const client = new JournalClient(run, random, coordinator);
   const { connection } = client;
   const write = (): Promise<unknown> =>
-    random.chance(0.7)
-      ? client.send({ reads: pick(random, [0, 0.3]), scripts: 0, least: 4 })
+    random.chance(0.8)
+      ? client.send({ reads: pick(random, [0, 0.3]), scripts: 0, least: 8 })
       : connection.call('DEL', ...TAGS.map((tag) => `${run.keys.prefix(tag)}aimed`));
   const writing = write().then(write);
-  const stage = pick(random, STAGES);
-  const isSilenced = stage === 'deciding' && random.chance(0.6);
-  const moment: Moment = () =>
-    transactionsAt(run, stage).flatMap(({ writer, home }) => {
-      // The next call goes to the home before the decision, and to the writer after it.
-      const callee = stage === 'prepared' ? home : writer;
-      return isSilenced ? [writer, writer, home] : [coordinator, writer, home, callee];
-    });
-  const hasStruck = await strikeAt(run, random, moment, isSilenced ? SILENCES : undefined);
+  const parties = await awaitMoment(run, () => transactionAt(run, coordinator, stage));
+  const hasStruck = parties !== undefined && (await hit(run, random, parties)) !== false;
   await writing;
   connection.close();
+  return hasStruck;
+}
+
+/** A read's locks time out before its coordinator hears of them, and a write gets between its parts. */
+async function outlastRead(run: Run, random: Prng): Promise<boolean> {
+  const [coordinator, other] = shuffled(random, run.fleet.nodes).filter(({ isVoter }) => isVoter);
+  if (other === undefined) return false;
+  const clients = [coordinator, other].map((node) => new JournalClient(run, random, node));
+  const [reader, writer] = clients;
+  // After this read, the next one asks for its locks without a ping.
+  await reader.audit();
+  const side = run.fleet.nodes.filter(({ group }) => group !== coordinator.group);
+  const [hasStruck] = await Promise.all([
+    separate(run, side, between(random, 1300, 1700), { others: [coordinator], isOneWay: true }),
+    reader.audit(),
+    run.sleep(20).then(() => writer.send({ reads: 0, scripts: 0, least: 8 })),
+  ]);
+  for (const { connection } of clients) connection.close();
   return hasStruck;
 }
 
 export const inTransaction: Feature = {
   name: 'aim-at-transaction',
   chance: 0.7,
-  weight: 4,
+  weight: 8,
   fits: (draft) =>
     draft.shape.groups.length > 1 &&
     levelOf(draft) > 2 &&
@@ -97,10 +167,5 @@ export const inTransaction: Feature = {
     journals.fits(draft),
   prepare: journals.prepare,
   check: journals.check,
-  async run(run, random) {
-    let hasStruck = false;
-    for (let left = between(random, 1, 3); left > 0 && !run.isCalming; left--)
-      if (await strikeTransaction(run, random)) hasStruck = true;
-    return hasStruck;
-  },
+  run: (run, random) => (random.chance(0.15) ? outlastRead : strikeTransaction)(run, random),
 };
