@@ -1,5 +1,6 @@
 /** Faults while a group changes its leader. */
 import type { Prng } from '../../../../../src/base/prng.ts';
+import { JournalClient, journals } from '../../clients/journals.ts';
 import { Connection } from '../../connection.ts';
 import type { Feature } from '../../feature.ts';
 import type { Group, Node } from '../../fleet.ts';
@@ -9,26 +10,50 @@ import type { Run } from '../../run.ts';
 import { slowSyncs } from '../disks.ts';
 import { separate } from '../network.ts';
 import { keepDown } from '../processes.ts';
-import { awaitGroupOf, hasSpareCopy } from '../targets.ts';
+import { awaitGroupOf, hasSpareCopy, tagsOf } from '../targets.ts';
 import { LOOK, type Moment, PATIENCE, strikeAt } from './strikes.ts';
 
-/** A node asks for votes, or has won and has yet to commit an entry. */
+/** It leads, and has yet to commit an entry. */
+function hasJustWon({ replica }: Node): boolean {
+  return replica?.isLeader && replica.raft.commit < replica.raft.leadershipStart;
+}
+
+/** A node asks for votes, or has just won. */
 function electionIn(group: Group, random: Prng): Moment {
   const isCampaigning = random.chance(0.5);
-  const isDue = ({ replica }: Node): boolean =>
-    isCampaigning
-      ? replica?.raft.role === 'candidate'
-      : replica?.isLeader && replica.raft.commit < replica.raft.leadershipStart;
+  const isDue = isCampaigning
+    ? ({ replica }: Node) => replica?.raft.role === 'candidate'
+    : hasJustWon;
   return () => {
     const candidate = group.nodes.find(isDue);
     return candidate === undefined ? [] : [candidate, ...group.nodes];
   };
 }
 
+/** Sends a read to each of these nodes while a new leader does not know yet which entries are committed. */
+async function readAtTakeover(
+  run: Run,
+  random: Prng,
+  group: Group,
+  nodes: readonly Node[],
+): Promise<void> {
+  const clients = nodes.map((node) => new JournalClient(run, random, node));
+  await Promise.all(clients.map(({ connection }) => connection.call('PING')));
+  await run.tasks.until(() => run.isCalming || nodes.some(hasJustWon), PATIENCE, LOOK);
+  // The followers must have heard of it, or they would pass the read on.
+  await run.sleep(random.float() * 2);
+  const tags = tagsOf(group).slice(0, 1);
+  await Promise.all(clients.map((client) => client.send({ reads: 1, tags })));
+  for (const { connection } of clients) connection.close();
+}
+
 export const inElection: Feature = {
   name: 'aim-at-election',
   chance: 0.4,
-  fits: hasSpareCopy,
+  weight: 2,
+  fits: (draft) => hasSpareCopy(draft) && journals.fits(draft),
+  prepare: journals.prepare,
+  check: journals.check,
   async run(run, random) {
     const group = await awaitGroupOf(run, random, 2);
     if (group === undefined) return false;
@@ -44,10 +69,12 @@ export const inElection: Feature = {
       ? keepDown(run, random, [leader], random.below(1000))
       : separate(run, [leader], between(random, 1500, 2500));
     // With slow disks, the new leader is asked for reads long before it has committed an entry.
-    const slow = random.chance(0.3) ? nodes.filter((node) => node !== leader) : [];
+    const others = nodes.filter((node) => node !== leader && node.isVoter);
+    const slow = random.chance(0.4) ? others : [];
+    const reading = readAtTakeover(run, random, group, others);
     const syncs = slow.map((node) => slowSyncs(run, node, between(random, 50, 150), 2500));
     const hasStruck = await strikeAt(run, random, electionIn(group, random));
-    await Promise.all([loss, ...syncs]);
+    await Promise.all([loss, reading, ...syncs]);
     return hasStruck;
   },
 };
@@ -102,6 +129,9 @@ export const inFork: Feature = {
       run.tasks.until(() => run.isCalming || findSuccessor(), PATIENCE, LOOK),
     );
     run.stir();
+    // Its entries may still be on their way to the disk when its successor replaces them.
+    if (random.chance(0.25))
+      run.tasks.spawn(() => slowSyncs(run, leader, between(random, 500, 900), 3000));
     // Its log is to get longer than that of its successor.
     run.tasks.spawn(() => fillLog(run, random, leader));
     await apart;

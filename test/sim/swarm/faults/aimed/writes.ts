@@ -1,9 +1,40 @@
+/** Faults while a client's writes are on their way through one group. */
+import type { Prng } from '../../../../../src/base/prng.ts';
 import { JournalClient, journals } from '../../clients/journals.ts';
 import type { Feature } from '../../feature.ts';
+import type { Group, Node } from '../../fleet.ts';
 import { between, pick } from '../../random.ts';
+import type { Run } from '../../run.ts';
 import { slowSyncs } from '../disks.ts';
+import { disconnect, separate } from '../network.ts';
+import { keepDown } from '../processes.ts';
 import { awaitGroupOf, hasSeveralNodes, tagsOf } from '../targets.ts';
-import { type Moment, RESETS, strikeAt } from './strikes.ts';
+import { compact, type Moment, RESETS, strikeAt } from './strikes.ts';
+
+/**
+ * A follower hears nothing from its leader while its client's writes are committed, and the others compact
+ * their logs. Only a snapshot can then tell it what has become of them.
+ */
+async function missEntries(run: Run, random: Prng, group: Group, node: Node): Promise<boolean> {
+  const { leader } = group;
+  const client = new JournalClient(run, random, node);
+  await client.connection.call('PING');
+  let ends: Promise<unknown>[] = [];
+  const miss = async (): Promise<void> => {
+    const writing = client.send({ reads: pick(random, [0, 0.4]), tags: tagsOf(group).slice(0, 2) });
+    await run.hold(between(random, 20, 200));
+    // A leader keeps the entries for a follower whose connection it still has.
+    disconnect(run, node, [leader], 'both');
+    const mates = group.nodes.filter((one) => one !== node && one.isVoter);
+    await Promise.all(mates.map((mate) => compact(run, mate)));
+    ends = random.chance(0.3) ? [writing, keepDown(run, random, [leader], 1000)] : [writing];
+  };
+  run.stir();
+  const hasStruck = await separate(run, [leader], miss, { others: [node], isOneWay: true });
+  await Promise.all(ends);
+  client.connection.close();
+  return hasStruck;
+}
 
 /** A pipeline has reached the leader, which has yet to commit its writes, or to send their replies. */
 export const inWrite: Feature = {
@@ -21,6 +52,8 @@ export const inWrite: Feature = {
       random,
       random.chance(0.7) ? group.nodes.filter((one) => voters.includes(one)) : voters,
     );
+    const isSpare = node.group === group && !node.leads && group.voters.length > 2;
+    if (isSpare && random.chance(0.4)) return missEntries(run, random, group, node);
     const client = new JournalClient(run, random, node);
     await client.connection.call('PING');
     // With slow disks, it is still not committed when a broken link is open again.
