@@ -2,7 +2,7 @@ import type { Prng } from '../../../../../src/base/prng.ts';
 import type { Connection, Words } from '../../connection.ts';
 import { between, pick, shuffled } from '../../random.ts';
 import { inTransaction } from '../commands.ts';
-import { hasSucceeded, Spread, spreadFeature } from './spread.ts';
+import { hasSucceeded, lastOf, Spread, spreadFeature } from './spread.ts';
 
 /** It reads both accounts first, so that a refusal of either key changes nothing. */
 const transfer = (from: string, to: string): string => `
@@ -33,7 +33,7 @@ class Bank extends Spread {
     const credit = (key: string, times: number): Words => ['INCRBY', key, `${times * amount}`];
     const declared = ['EVAL', transfer('KEYS[1]', 'KEYS[2]'), '2', from, to, `${amount}`];
     const commands = random.chance(0.3)
-      ? await watched(connection, from, to, amount)
+      ? await watched(connection, from, to, amount, random.chance(0.4) ? [declared] : [])
       : pick(random, [
           inTransaction([credit(from, -2), credit(to, 1), credit(third, 1)]),
           inTransaction([credit(third, -1), declared, credit(to, 1)]),
@@ -42,19 +42,31 @@ class Bank extends Spread {
           [['EVAL', transfer('ARGV[2]', 'ARGV[3]'), '0', `${amount}`, from, to]],
         ]);
     if (commands === null) return connection.close();
-    // With reads behind it, the node tries to run the pipeline as one batch.
-    const behind = random.chance(0.3) ? this.reads : [];
-    const result = (await connection.send([...commands, ...behind]))[commands.length - 1];
+    // With reads before it, the node tries to run the pipeline as one batch.
+    const result = await lastOf(connection, [
+      ...(random.chance(0.4) ? this.reads : []),
+      ...commands,
+    ]);
     if (hasSucceeded(result) && result.value !== null) this.run.count('bank transfers');
   }
 }
 
-/** The transaction that writes the new balances. Null: they are not watched. */
-async function watched(connection: Connection, from: string, to: string, amount: number) {
+/**
+ * The transaction that writes the new balances. Null: they are not watched. The commands of `meanwhile`
+ * change them, so that it must not run.
+ */
+async function watched(
+  connection: Connection,
+  from: string,
+  to: string,
+  amount: number,
+  meanwhile: readonly Words[],
+) {
   const results = await connection.send([
     ['WATCH', from, to],
     ['GET', from],
     ['GET', to],
+    ...meanwhile,
   ]);
   if (!results.every(hasSucceeded) || !connection.isOpen) return null;
   return inTransaction([
