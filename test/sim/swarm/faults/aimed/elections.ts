@@ -47,6 +47,18 @@ async function readAtTakeover(
   for (const { connection } of clients) connection.close();
 }
 
+/** The followers of a leader that is cut off restart at once, and are told to campaign during its lease. */
+async function restartUnderLease(
+  run: Run,
+  random: Prng,
+  followers: readonly Node[],
+): Promise<void> {
+  await keepDown(run, random, followers, 1);
+  const candidate = pick(random, followers);
+  await run.tasks.until(() => followers.every(({ isVoter }) => isVoter), PATIENCE, 5);
+  await run.conditions.during('outage', () => run.ask(candidate, 'RAFT.TIMEOUT_NOW'));
+}
+
 export const inElection: Feature = {
   name: 'aim-at-election',
   chance: 0.4,
@@ -71,10 +83,12 @@ export const inElection: Feature = {
     // With slow disks, the new leader is asked for reads long before it has committed an entry.
     const others = nodes.filter((node) => node !== leader && node.isVoter);
     const slow = random.chance(0.4) ? others : [];
+    const hasLease = leader.replica?.raft.holdsLease(leader.machine.localTime);
+    const restarts = hasLease && random.chance(0.5) && restartUnderLease(run, random, others);
     const reading = readAtTakeover(run, random, group, others);
     const syncs = slow.map((node) => slowSyncs(run, node, between(random, 50, 150), 2500));
     const hasStruck = await strikeAt(run, random, electionIn(group, random));
-    await Promise.all([loss, reading, ...syncs]);
+    await Promise.all([loss, restarts, reading, ...syncs]);
     return hasStruck;
   },
 };
