@@ -45,6 +45,8 @@ interface Rhythm {
   readonly gap: (random: Prng) => number;
   /** The share of the steps that wait for the end of earlier ones. */
   readonly calmShare?: number;
+  /** No feature gets more than its share of the steps until all others have had theirs. */
+  readonly takesTurns?: true;
 }
 
 /** Many gaps are short, so that steps overlap. */
@@ -57,6 +59,7 @@ const NARROW_RHYTHM: Rhythm = {
   count: (random) => between(random, 7, 11),
   gap: (random) => between(random, 1, 400),
   calmShare: 0.85,
+  takesTurns: true,
 };
 
 /** The chance of a theme's features, and the factor for that of the others. */
@@ -169,14 +172,20 @@ function weighted(features: readonly Feature[]): Feature[] {
 function drawSteps(
   random: Prng,
   kinds: readonly (readonly Feature[])[],
-  { count, gap, calmShare } = USUAL_RHYTHM,
+  { count, gap, calmShare, takesTurns } = USUAL_RHYTHM,
 ): Step[] {
   const available = kinds.filter((features) => features.length > 0);
   if (available.length === 0) return [];
+  const turns: Feature[] = [];
+  const next = (): Feature => {
+    if (!takesTurns) return pick(random, pick(random, available));
+    if (turns.length === 0) turns.push(...shuffled(random, available.flat()));
+    return turns.pop();
+  };
   let at = START;
   const steps = Array.from({ length: count(random) }, (): Step => {
     at += gap(random);
-    const step = { at, name: pick(random, pick(random, available)).name, seed: random.uint32() };
+    const step = { at, name: next().name, seed: random.uint32() };
     return calmShare !== undefined && random.chance(calmShare)
       ? { ...step, awaitsCalm: true }
       : step;

@@ -44,7 +44,7 @@ export const SETTINGS: readonly Setting[] = [
     draw: () => ({ 'notify-keyspace-events': 'K$' }),
   },
   {
-    chance: ({ features }) => (features.includes('aim-at-transfer') ? 0.4 : 0.15),
+    chance: ({ features }) => (features.includes('aim-at-transfer') ? 0.5 : 0.15),
     draw: () => ({ 'raft.quorum-reads': 'lease' }),
   },
   { chance: 0.15, draw: () => ({ 'raft.election-hold': '0' }) },
