@@ -45,6 +45,7 @@ export class Consensus {
   readonly #candidates: Map<string, Position> = new Map();
   /** The entries that some node has applied, in order, with the time at which the first one did. */
   readonly #committed: (Entry & { readonly at: number })[] = [];
+  readonly #votersAt: Map<number, string> = new Map();
 
   constructor(run: Run) {
     this.#run = run;
@@ -171,6 +172,7 @@ export class Consensus {
     const known = committed[entry.index - first];
     if (known !== undefined && known.chain !== entry.chain)
       this.#fail(member, `applies another entry ${entry.index} than the committed one`);
+    this.#checkVotersAt(member, entry.index);
     if (entry.index < first + committed.length) return false;
     // A group that was restored or recovered has applied entries before it was watched.
     if (entry.index > first + committed.length) committed.length = 0;
@@ -186,6 +188,17 @@ export class Consensus {
     ].some((configuration) => this.#isMajority(configuration, keeps));
     if (!isKept) this.#fail(member, `applies entry ${entry.index}, which no majority has on disk`);
     return true;
+  }
+
+  /** Members that have committed up to the same entry must know the same voters. */
+  #checkVotersAt(member: Member, index: number): void {
+    const { raft } = member.replica;
+    if (raft.commit !== index) return;
+    const voters = `${votersOf(raft.committedConfiguration).sort()}`;
+    const known = this.#votersAt.get(index) ?? voters;
+    this.#votersAt.set(index, known);
+    if (voters !== known)
+      this.#fail(member, `has the voters ${voters} at entry ${index}, and another had ${known}`);
   }
 
   /** The receiver commits up to that index without a look at the entry there (SPEC, R2). */

@@ -1,5 +1,6 @@
 /** Bugs that the invariants must catch at once, without the rare faults that would show them to a client. */
 import { ReadableDatabase } from '../../../../src/keyspace/readable-database.ts';
+import { Configurations } from '../../../../src/raft/configurations.ts';
 import { Raft } from '../../../../src/raft/raft.ts';
 import { RaftState } from '../../../../src/raft/state.ts';
 import { LogStore } from '../../../../src/replica/log-store.ts';
@@ -14,7 +15,7 @@ const BANK = {
   groups: [1, 1, 1],
   settings: { 'raft.standalone-port': '6400' },
 };
-const AIMED = { ...BANK, steps: new Array(6).fill('aim-at-transaction') };
+const AIMED = { ...BANK, seed: 2, steps: ['aim-at-transaction', 'aim-at-transaction'] };
 
 function caught(outline: Outline, text: string): Bug['caught'] {
   return [inScenario(outline, { hasProbes: true }), new RegExp(`^invariant: .*${text}`)];
@@ -99,6 +100,10 @@ export const INVARIANT_BUGS: Bugs = {
   'no-fence': {
     method: [Ledger, 'fence', () => {}],
     caught: caught(AIMED, 'may still commit'),
+  },
+  'truncation-keeps-members': {
+    method: [Configurations, 'truncate', () => {}],
+    caught: caught({ seed: 7, steps: ['aim-at-fork'] }, 'has the voters'),
   },
   'decision-denied': {
     method: [

@@ -1,5 +1,6 @@
 /** Faults while a group changes its leader. */
 import type { Prng } from '../../../../../src/base/prng.ts';
+import { removing, repairMembers } from '../../actions/members.ts';
 import { JournalClient, journals } from '../../clients/journals.ts';
 import { Connection } from '../../connection.ts';
 import type { Feature } from '../../feature.ts';
@@ -11,7 +12,7 @@ import { slowSyncs } from '../disks.ts';
 import { separate } from '../network.ts';
 import { keepDown } from '../processes.ts';
 import { awaitGroupOf, hasSpareCopy, tagsOf } from '../targets.ts';
-import { LOOK, type Moment, PATIENCE, strikeAt } from './strikes.ts';
+import { awaitMoment, LOOK, type Moment, PATIENCE, strikeAt } from './strikes.ts';
 
 /** It leads, and has yet to commit an entry. */
 function hasJustWon({ replica }: Node): boolean {
@@ -59,6 +60,17 @@ async function restartUnderLease(
   await run.conditions.during('outage', () => run.ask(candidate, 'RAFT.TIMEOUT_NOW'));
 }
 
+/** A candidate goes on to the next term while the votes for its present one are still on their way. */
+async function hurryCandidate(run: Run, { nodes }: Group): Promise<boolean> {
+  const isAsking = ({ replica }: Node): boolean => replica?.raft.role === 'candidate';
+  const candidate = await awaitMoment(run, () => nodes.find(isAsking));
+  if (candidate === undefined) return false;
+  // It asks for votes only when its own is on its slow disk.
+  await run.tasks.until(() => run.now >= candidate.machine.disk.slowUntil, PATIENCE, 5);
+  await run.conditions.during('outage', () => run.ask(candidate, 'RAFT.TIMEOUT_NOW'));
+  return true;
+}
+
 export const inElection: Feature = {
   name: 'aim-at-election',
   chance: 0.4,
@@ -87,7 +99,10 @@ export const inElection: Feature = {
     const restarts = hasLease && random.chance(0.5) && restartUnderLease(run, random, others);
     const reading = readAtTakeover(run, random, group, others);
     const syncs = slow.map((node) => slowSyncs(run, node, between(random, 50, 150), 2500));
-    const hasStruck = await strikeAt(run, random, electionIn(group, random));
+    const isHurried = slow.length > 0 && random.chance(0.4);
+    const hasStruck = await (isHurried
+      ? hurryCandidate(run, group)
+      : strikeAt(run, random, electionIn(group, random)));
     await Promise.all([loss, restarts, reading, ...syncs]);
     return hasStruck;
   },
@@ -130,6 +145,7 @@ export const inFork: Feature = {
   chance: 0.4,
   weight: 2,
   fits: ({ shape }) => shape.groups.some((size) => size > 2),
+  repair: repairMembers,
   async run(run, random) {
     const group = await awaitGroupOf(run, random, 3);
     if (group === undefined) return false;
@@ -139,6 +155,8 @@ export const inFork: Feature = {
     // In a group of five, one follower gets the leader's entries, which can still not be committed.
     const [follower, ...others] = shuffled(random, group.nodes).filter((node) => node !== leader);
     const side = others.length > 2 && random.chance(0.7) ? [leader, follower] : [leader];
+    const removed =
+      side.length === 1 && group.isWhole && random.chance(0.3) ? follower.replica?.self : undefined;
     const apart = separate(run, side, () =>
       run.tasks.until(() => run.isCalming || findSuccessor(), PATIENCE, LOOK),
     );
@@ -146,6 +164,11 @@ export const inFork: Feature = {
     // Its entries may still be on their way to the disk when its successor replaces them.
     if (random.chance(0.25))
       run.tasks.spawn(() => slowSyncs(run, leader, between(random, 500, 900), 3000));
+    // A change of members is in force as soon as it is in the log, and must go when that is truncated.
+    if (removed !== undefined)
+      run.tasks.spawn(() =>
+        removing(run, () => run.ask(leader, 'RAFT.NODE', 'REMOVE', `${removed}`, 'FORCE')),
+      );
     // Its log is to get longer than that of its successor.
     run.tasks.spawn(() => fillLog(run, random, leader));
     await apart;
