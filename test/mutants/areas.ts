@@ -100,6 +100,14 @@ export const AREAS: Readonly<Record<string, Area>> = {
     ],
     tests: [...within('server/proxy', 'leader-link member-link'), 'server/groups/proxy/group-link'],
   },
+  inbound: {
+    sources: ['src/server/groups/proxy/inbound-links.ts'],
+    tests: ['server/groups/proxy/inbound-links'],
+  },
+  resolver: {
+    sources: ['src/server/groups/cross-group/resolver.ts'],
+    tests: ['server/groups/cross-group/resolver'],
+  },
   pipelines: {
     sources: ['src/server/groups/pipelines/'],
     tests: within('server/groups/pipelines', 'stretch batch batches'),
