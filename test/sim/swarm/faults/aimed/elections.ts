@@ -171,6 +171,9 @@ export const inFork: Feature = {
       );
     // Its log is to get longer than that of its successor.
     run.tasks.spawn(() => fillLog(run, random, leader));
+    // That follower may lose the next term as a candidate, with entries that the winner lacks.
+    if (side.length > 1 && random.chance(0.5))
+      run.tasks.spawn(() => run.sleep(20).then(() => run.ask(follower, 'RAFT.TIMEOUT_NOW')));
     await apart;
     const successor = findSuccessor();
     if (successor === undefined) return false;
