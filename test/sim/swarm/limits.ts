@@ -30,11 +30,16 @@ const SMALL: Readonly<Partial<Record<keyof Limits, readonly number[]>>> = {
 };
 
 /** Half of the scenarios lower some limits. The room for replies matters only to a client with large ones. */
-export function drawLimits(random: Prng, clients: readonly string[]): SmallLimits {
+export function drawLimits(random: Prng, features: readonly string[]): SmallLimits {
   const chance = pick(random, [0, 0, 0.25, 0.6]);
-  const some = Object.entries(SMALL).filter(() => random.chance(chance));
+  // Otherwise a move is one piece, and has no middle to aim at.
+  const isAimedAt = (name: string): boolean =>
+    name === 'moveStepBytes' && features.includes('aim-at-move');
+  const some = Object.entries(SMALL).filter(([name]) =>
+    random.chance(isAimedAt(name) ? 0.7 : chance),
+  );
   const limits = Object.fromEntries(some.map(([name, values]) => [name, pick(random, values)]));
-  if (!clients.includes('cross-replies') || random.chance(0.15)) return limits;
+  if (!features.includes('cross-replies') || random.chance(0.15)) return limits;
   const replyRoom = pick(random, [70_000, 150_000]);
   return { ...limits, replyRoom, unmeasuredReplyBytes: LEAST_UNMEASURED };
 }

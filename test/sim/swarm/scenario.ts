@@ -134,7 +134,7 @@ export function drawScenario(seed: number, focus: Focus = {}): Scenario {
       ? {}
       : drawLimits(
           random,
-          clients.map(({ name }) => name),
+          [...clients, ...faults].map(({ name }) => name),
         ),
   };
 }

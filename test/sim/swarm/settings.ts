@@ -36,7 +36,10 @@ const floods = ({ features }: Draft): boolean =>
 export const SETTINGS: readonly Setting[] = [
   {
     chance: 1,
-    draw: (random) => ({ 'raft.follower-proxy': random.chance(0.65) ? 'yes' : 'no' }),
+    draw(random, { features }) {
+      const proxies = random.chance(features.includes('aim-at-write') ? 0.85 : 0.6);
+      return { 'raft.follower-proxy': proxies ? 'yes' : 'no' };
+    },
   },
   { chance: 0.5, draw: () => ({ 'raft.follower-reads': 'yes' }) },
   {

@@ -11,6 +11,7 @@ import type { Run } from '../run.ts';
 import { hasStandalonePort, keepsLastingKeys, levelOf } from '../settings.ts';
 import { finalRead, repeat } from './pace.ts';
 
+/** Unless a longer one is asked for. */
 const MAX_PIPELINE = 12;
 /** Each pipeline has one of these shares of reads. */
 const READS = [0, 0, 0.3, 0.5, 1];
@@ -28,7 +29,7 @@ interface Mix {
   readonly reads?: number;
   readonly scripts?: number;
   readonly tags?: readonly string[];
-  /** The least number of commands. */
+  /** The least number of commands. A node treats a stretch of more than eight round trips differently. */
   readonly least?: number;
 }
 
@@ -77,7 +78,7 @@ export class JournalClient {
     const { pipelines, writes } = this.#run.state(newJournals);
     const pipeline: Pipeline = { commands: [], applied: 0, losses: this.#run.keys.losses };
     const { commands } = pipeline;
-    for (let left = between(random, least, MAX_PIPELINE); left > 0; left--) {
+    for (let left = between(random, least, least + MAX_PIPELINE - 1); left > 0; left--) {
       if (random.chance(reads)) commands.push(this.#anyRead(tags));
       else {
         const write = { token: writes.size + 1, key: this.#anyKey(tags), pipeline };

@@ -40,8 +40,8 @@ export const inBatch: Feature = {
     if (group === undefined || node === undefined) return false;
     const client = new JournalClient(run, random, node);
     await client.connection.call('PING');
-    const delay = random.chance(0.4) && delayCommit(run, random, group.nodes[0]);
-    const writing = client.send({ reads: 0.5, scripts: 0, tags: tagsOf(group), least: 12 });
+    const delay = random.chance(0.6) && delayCommit(run, random, group.nodes[0]);
+    const writing = client.send({ reads: 0.5, scripts: 0, tags: tagsOf(group), least: 20 });
     const moment: Moment = () => (group.leader?.replica.proposals.count > 0 ? [group.leader] : []);
     const hasStruck = await (delay || strikeAt(run, random, moment, SILENCES));
     await writing;
