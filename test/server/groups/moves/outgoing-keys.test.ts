@@ -70,3 +70,16 @@ for (const lines of CHANGES) {
     }
   });
 }
+
+t.test('changes that do not fit in one piece follow in the next', async (t) => {
+  const [source, target] = [new Harness(), new Harness()];
+  const outgoing = new OutgoingKeys(source.keyspace, SLOTS);
+  source.keyspace.observer = outgoing;
+  for (let i = 0; i < 20; i++) source.call('SET', `{b}${i}`, 'x'.repeat(100));
+  for (let isComplete = false; !isComplete; ) {
+    const piece = new MovedKeys();
+    isComplete = outgoing.fill(piece, 500);
+    receive(target, piece.bytes);
+  }
+  t.same(contentsOf(target), contentsOf(source));
+});
