@@ -5,6 +5,7 @@ import { Periods } from './periods.ts';
  *
  * - `outage`: a leader, a majority or a link may be missing. By itself this excuses no error of a client:
  *   `checks/availability.ts` must also find that the command was affected.
+ * - `silent-loss`: a firewall has forgotten connections between groups. An idle one fails at its next use.
  * - `lag`: messages take long. By itself this excuses no late reply.
  * - `full-disk`, `slow-disk`, `memory`: a node lacks space, or waits for its disk.
  * - `full-log`: writes wait while a leader, or a member that it needs, makes room in its log.
@@ -25,6 +26,7 @@ import { Periods } from './periods.ts';
  */
 export type Condition =
   | 'outage'
+  | 'silent-loss'
   | 'lag'
   | 'full-disk'
   | 'slow-disk'

@@ -4,6 +4,7 @@ import { ErrorReply } from '../../../src/resp/reply.ts';
 import { admin } from './admin.ts';
 import { judge } from './checks/errors.ts';
 import { isErrorOfCommand } from './clients/command-errors.ts';
+import { disconnect } from './faults/network.ts';
 import { slotOf, spreadPrefix } from './keys.ts';
 import { bugNamed } from './planted/bugs.ts';
 import { initialize, load, sourcesWith } from './planted/loader.ts';
@@ -173,6 +174,26 @@ t.test('a lock wait may end in an error only after its full time, and over a slo
       t.notOk(accepts(run, node, '{a}', { reply, took: 3000 }));
     },
     { ...STANDALONE, 'raft.election-hold': '3000', 'raft.proxy-response-timeout': '4000' },
+  ),
+);
+
+t.test('a setting for all groups may be late once their connections were silently dropped', (t) =>
+  story(
+    t,
+    { groups: [1, 1] },
+    async (run, [node, other]) => {
+      const acceptsLate = (took: number, words = ['CONFIG', 'SET', 'timeout', '0']) =>
+        accepts(run, node, '', { reply: 'OK', took, words });
+      await run.sleep(12_000);
+      t.notOk(acceptsLate(4100));
+      disconnect(run, node, [other], 'swallow');
+      await run.sleep(30_000);
+      t.same(
+        [acceptsLate(4100), acceptsLate(8100), acceptsLate(4100, ['GET', '{a}'])],
+        [true, false, false],
+      );
+    },
+    STANDALONE,
   ),
 );
 

@@ -110,6 +110,7 @@ export function disconnect(
   for (const other of others) {
     const { name } = other;
     run.availability.disconnect(node, other);
+    if (how === 'swallow' && other.group !== node.group) run.conditions.mark('silent-loss');
     if (how === 'swallow') network.swallowConnections(node.name, name);
     else network.breakConnections(node.name, name, how);
   }

@@ -28,6 +28,14 @@ function isProxiedAnyway(trial: Trial): boolean {
   );
 }
 
+/** On the standalone port, settings reach the other groups in the same way as users. */
+function changesDefinitions({ commands, isStandalone }: Trial): boolean {
+  const names = commands.map(([name, what]) => `${name} ${what}`);
+  return names.some(
+    (name) => CHANGES_DEFINITIONS.test(name) || (isStandalone && /^CONFIG SET$/i.test(name)),
+  );
+}
+
 /** What no design can serve. */
 export const OUTAGES: readonly Exemption[] = [
   {
@@ -171,12 +179,14 @@ export const OUTAGES: readonly Exemption[] = [
   {
     name: 'definition for a group out of reach',
     reason:
-      'A change of users, functions, scripts or indexes waits four election timeouts for it (docs/sharding-reference.md).',
+      'A change of users, functions, scripts, indexes or settings waits four election timeouts for it (docs/sharding-reference.md).',
     errors: /^LATE/,
     applies: (trial) =>
-      trial.commands.some(([name, what]) => CHANGES_DEFINITIONS.test(`${name} ${what}`)) &&
+      changesDefinitions(trial) &&
       trial.run.fleet.groups.length > 1 &&
-      (trial.run.availability.wereLeadersApart(trial) || trial.run.needs.wasAnyGroupShort(trial)) &&
+      (trial.run.availability.wereLeadersApart(trial) ||
+        trial.run.needs.wasAnyGroupShort(trial) ||
+        trial.run.conditions.held(['silent-loss'], 0, trial.end)) &&
       trial.end - trial.start <= trial.allowedTime + 4 * trial.electionTimeout,
   },
   {
