@@ -76,7 +76,7 @@ function anyFault(stage: Stage, callee: keyof Parties): Aim {
   };
 }
 
-/** The writer can neither be told of the commit nor ask for it, so it must wait, and the home must keep it. */
+/** The writer can neither be told of the commit nor ask for it, so the home must keep it. */
 function strandWriter(stage: Stage): Aim {
   return { stage, hit: (run, random, { writer }) => strandGroup(run, random, writer) };
 }
