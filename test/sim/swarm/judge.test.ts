@@ -197,6 +197,23 @@ t.test('a setting for all groups may be late once their connections were silentl
   ),
 );
 
+t.test('a proxied write may time out at a full log, but only after its whole wait', (t) =>
+  story(
+    t,
+    { groups: [3] },
+    async (run, [node]) => {
+      const reply = new ErrorReply('TIMEOUT no reply from leader');
+      const acceptsAfter = (took: number) => accepts(run, node, '{a}', { reply, took });
+      await run.sleep(12_000);
+      t.notOk(acceptsAfter(4020), 'the log had room');
+      const { restore } = t.capture(run.needs, 'elapsedWithRoom', () => Number.POSITIVE_INFINITY);
+      t.same([acceptsAfter(3900), acceptsAfter(4020)], [false, true]);
+      restore();
+    },
+    { ...STANDALONE, 'raft.election-hold': '3000', 'raft.proxy-response-timeout': '4000' },
+  ),
+);
+
 t.test('a random command may get only errors about its arguments or values', async (t) => {
   t.ok(isErrorOfCommand('ERR no such key', [['RENAME', 'a', 'b']], 0));
   t.notOk(isErrorOfCommand('ERR no such key', [['GET', 'a']], 0));

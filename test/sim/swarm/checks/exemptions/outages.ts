@@ -209,6 +209,17 @@ export const OUTAGES: readonly Exemption[] = [
     },
   },
   {
+    name: 'proxy timeout at a full log',
+    reason:
+      'That wait ends after `raft.proxy-response-timeout` if the write is proxied (docs/persistence.md).',
+    errors: /^TIMEOUT no reply from leader/,
+    applies: ({ run, node, needed, start, end, needsLog }) => {
+      const timeout = node.server?.settings.raftProxyResponseTimeout;
+      const wasMostlyFull = run.needs.elapsedWithRoom(needed.groups, start, timeout / 2) > end;
+      return needsLog && end - start >= timeout && wasMostlyFull;
+    },
+  },
+  {
     name: 'subscriber disconnected',
     reason: 'Only a closed connection tells a subscriber of a gap, and its PING may be under way.',
     errors: DISCONNECTED,
