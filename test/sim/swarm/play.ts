@@ -13,7 +13,7 @@ const LAST_STEP = 12_000;
 const LEAST_DURATION = 3000;
 /** Clients are woken this long before a step, so that it finds commands under way. */
 const LEAD = 3;
-/** The longest wait of a step for earlier ones. It meets those that last longer. */
+/** A step waits at most this long for earlier ones to end, and then overlaps with them. */
 const CALM_LIMIT = 6000;
 /** For actions, and then for clients, to end. */
 const END_LIMIT = 120_000;

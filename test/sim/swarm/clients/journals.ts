@@ -11,7 +11,7 @@ import type { Run } from '../run.ts';
 import { hasStandalonePort, keepsLastingKeys, levelOf } from '../settings.ts';
 import { finalRead, repeat } from './pace.ts';
 
-/** Unless a longer one is asked for. */
+/** The most commands of a pipeline. A mix that raises the least number raises this one as much. */
 const MAX_PIPELINE = 12;
 /** Each pipeline has one of these shares of reads. */
 const READS = [0, 0, 0.3, 0.5, 1];
@@ -19,7 +19,7 @@ const READS = [0, 0, 0.3, 0.5, 1];
 const SCRIPTS = [0, 0, 0, 0.5, 1];
 /** A node cannot tell that it uses no other key, so the standalone port sends it in chains. */
 const SCRIPT = "return redis.call('APPEND', KEYS[#KEYS], ARGV[1])";
-/** Its node must fetch the keys of other groups, which takes shared locks there. */
+/** To run this script, a node copies the keys of other groups, and takes shared locks there. */
 const READ_SCRIPT = "return redis.call('MGET', unpack(KEYS))";
 /** The end of a write in a log entry. A move carries tokens too, but not as commands. */
 const APPENDS = /\r\n\S+journal\r\n\$\d+\r\n(\d+);/g;
@@ -29,7 +29,7 @@ interface Mix {
   readonly reads?: number;
   readonly scripts?: number;
   readonly tags?: readonly string[];
-  /** The least number of commands. A node treats a stretch of more than eight round trips differently. */
+  /** The least number of commands. */
   readonly least?: number;
 }
 
