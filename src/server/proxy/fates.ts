@@ -45,13 +45,13 @@ export class Fates implements OutcomeListener {
 
   parked(sequence: number): void {
     const command = this.#unanswered.get(sequence);
-    if (command !== undefined) command.fate = 'parked';
+    if (command !== undefined) noteFate(command, 'parked');
   }
 
   ended(sequence: number, reply: Reply | undefined): void {
     const command = this.#unanswered.get(sequence);
     if (command === undefined) return;
-    command.fate = reply === undefined ? 'unknown' : 'ended';
+    noteFate(command, reply === undefined ? 'unknown' : 'ended');
     command.reply = reply ?? null;
   }
 
@@ -59,7 +59,15 @@ export class Fates implements OutcomeListener {
     if (isComplete) return;
     for (const command of this.#unanswered.inOrder().values()) {
       const isFinal = command.fate === 'ended' && !command.pending.isPatient;
-      if (command.isTraced && !isFinal) command.fate = 'unknown';
+      if (command.isTraced && !isFinal) noteFate(command, 'unknown');
     }
   }
+}
+
+/** A snapshot may have brought this write. The reads before it would see it now, so they cannot run here. */
+function noteFate(write: ProxiedCommand, fate: ProxiedCommand['fate']): void {
+  write.fate = fate;
+  const { reads } = write.queue;
+  while (reads.first !== undefined && reads.first.pending.order < write.pending.order)
+    reads.shift();
 }

@@ -32,6 +32,23 @@ t.test('the open reads before a write are run just before it, and no others', as
   );
 });
 
+t.test('a read is not run behind a later write that has come with a snapshot', async (t) => {
+  const snapshots = {
+    ended: (fates) => fates.ended(1, 1),
+    parked: (fates) => fates.parked(1),
+  };
+  for (const [name, load] of Object.entries(snapshots)) {
+    const { fates, known } = sent('GET a', 'INCR a', 'GET a', 'INCR a');
+    load(fates);
+    fates.applying(3, 0);
+    t.same([known()[0], known()[2]], ['unseen', 'before'], name);
+  }
+  const { fates, known } = sent('GET a', 'INCR a', 'GET a', 'INCR a');
+  fates.skipped(false);
+  fates.applying(3, 0);
+  t.equal(known()[0], 'unseen', 'the snapshot lacks its outcome');
+});
+
 t.test('the log tells whether a command has ended, waits, or has lost its reply', async (t) => {
   const { fates, commands, known } = sent('INCR a', 'INCR a', 'BLPOP a 0');
   fates.ended(0, 1);
