@@ -17,6 +17,8 @@ export interface Limits {
   readonly proxiedCommands: number;
   /** Bytes of one client's proxied and unanswered commands, and of what one link may queue on a leader. */
   readonly proxiedBytes: number;
+  /** Bytes of the outcomes that a member keeps for one proxying node. Beyond this the oldest are dropped. */
+  readonly outcomeBytes: number;
   /** A longer reply is measured before it is encoded, and even a write's reply may then be refused. */
   readonly unmeasuredReplyBytes: number;
   /** With this many bytes on their way to a node, heartbeats also take its priority link. */
@@ -48,6 +50,7 @@ export const LIMITS: Limits = {
   reruns: 1000,
   proxiedCommands: 100_000,
   proxiedBytes: 32 * MEGABYTE,
+  outcomeBytes: 16 * MEGABYTE,
   unmeasuredReplyBytes: MEGABYTE,
   backlogBytes: 128 * 1024,
   unpacedEntries: 128,

@@ -1,14 +1,11 @@
 import { type LogIndex, NO_INDEX, type NodeId, type UnixMs } from '../../base/ids.ts';
+import { LIMITS } from '../../base/limits.ts';
 import { Queue } from '../../base/queue.ts';
 import { ReplyWriter, replyBytes } from '../../resp/encoder.ts';
 import { EncodedReply, type Reply } from '../../resp/reply.ts';
 import type { EntryHeader, Origin } from '../entry-header.ts';
 import type { SavedOutcome, SavedOutcomes } from './saved.ts';
 
-/** For the outcomes of one node's commands. Beyond this the oldest are dropped. */
-export const MAX_OUTCOME_BYTES: number = 16 * 1024 * 1024;
-/** Of a larger reply only the fact is kept that its command ran. */
-const MAX_KEPT_REPLY_BYTES: number = MAX_OUTCOME_BYTES / 2;
 const OUTCOME_OVERHEAD = 64;
 /** Origins from here on are nodes of other groups, under random numbers. Members have lower ids. */
 export const FIRST_FOREIGN_NODE: number = 2 ** 31;
@@ -55,11 +52,12 @@ class History {
 
   add(index: LogIndex, sequence: number, protocol: 2 | 3, given: Reply | undefined): void {
     const size = given === undefined ? 0 : replyBytes(given);
-    const reply = size > MAX_KEPT_REPLY_BYTES ? undefined : given;
+    // Of a large reply only the fact is kept that its command ran.
+    const reply = size > LIMITS.outcomeBytes / 2 ? undefined : given;
     const bytes = OUTCOME_OVERHEAD + (reply === undefined ? 0 : size);
     this.outcomes.push({ index, sequence, protocol, reply, bytes });
     this.#bytes += bytes;
-    while (this.#bytes > MAX_OUTCOME_BYTES) this.droppedUpTo = this.#shift();
+    while (this.#bytes > LIMITS.outcomeBytes) this.droppedUpTo = this.#shift();
   }
 
   /** Their node has seen the outcomes up to `index`. */

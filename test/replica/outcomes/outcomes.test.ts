@@ -1,10 +1,7 @@
 import t from 'tap';
+import { LIMITS } from '../../../src/base/limits.ts';
 import { EntryHeader } from '../../../src/replica/entry-header.ts';
-import {
-  FIRST_FOREIGN_NODE,
-  MAX_OUTCOME_BYTES,
-  Outcomes,
-} from '../../../src/replica/outcomes/outcomes.ts';
+import { FIRST_FOREIGN_NODE, Outcomes } from '../../../src/replica/outcomes/outcomes.ts';
 import { replyBytes } from '../../../src/resp/encoder.ts';
 
 function header(fields) {
@@ -42,7 +39,7 @@ t.test('a snapshot tells a node what it has not acknowledged', async (t) => {
 
 t.test('beyond the bound the oldest are dropped, and their node is told so', async (t) => {
   const leader = node(2);
-  for (let index = 1; index <= 5; index++) leader.apply(index, 'x'.repeat(MAX_OUTCOME_BYTES / 4));
+  for (let index = 1; index <= 5; index++) leader.apply(index, 'x'.repeat(LIMITS.outcomeBytes / 4));
   const saved = leader.outcomes.save();
   t.same(
     saved[0].outcomes.map(([index]) => index),
@@ -95,15 +92,15 @@ t.test(
 
 t.test('of a reply beyond half the bound only the fact is kept, and takes no room', async (t) => {
   const [leader, origin] = [node(2), node(1)];
-  leader.apply(1, replyOf(MAX_OUTCOME_BYTES / 2));
-  leader.apply(2, replyOf(MAX_OUTCOME_BYTES / 2 + 1));
+  leader.apply(1, replyOf(LIMITS.outcomeBytes / 2));
+  leader.apply(2, replyOf(LIMITS.outcomeBytes / 2 + 1));
   origin.outcomes.restore(leader.outcomes.save(), [], 0);
   t.match(origin.heard, ['complete', /^1: \d+$/, '2: undefined']);
 });
 
 t.test('outcomes may fill the bound exactly', async (t) => {
   const leader = node(2);
-  for (const index of [1, 2]) leader.apply(index, replyOf(MAX_OUTCOME_BYTES / 2 - 64));
+  for (const index of [1, 2]) leader.apply(index, replyOf(LIMITS.outcomeBytes / 2 - 64));
   t.equal(leader.outcomes.of(1).droppedUpTo, 0);
 });
 
