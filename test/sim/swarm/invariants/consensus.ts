@@ -56,6 +56,19 @@ export class Consensus {
     return this.#committed.findLast(({ at }) => at < time)?.index ?? 0;
   }
 
+  /** Undefined: the entry is from before the group was watched. */
+  isCommitted({ index, term }: Position): boolean | undefined {
+    const offset = index - (this.#committed[0]?.index ?? index);
+    return offset < 0 ? undefined : this.#committed[offset]?.term === term;
+  }
+
+  /** Whether an entry is committed, or still could be. */
+  mayCommit(entry: Position): boolean {
+    const last = this.#committed.at(-1);
+    if (last !== undefined && entry.index > last.index) return entry.term >= last.term;
+    return this.isCommitted(entry) === true;
+  }
+
   /** When a member went on to a term after this one. Infinity: it has not. */
   leftTermAt(id: number, term: number): number {
     const later = this.#members.get(id)?.terms.find((one) => one.term > term);
@@ -122,6 +135,8 @@ export class Consensus {
     else if (kind === 'heartbeat') this.#checkHeartbeat(member, message);
     if (!this.#isIntact(member)) return;
     const { log } = member;
+    if (kind === 'vote-request' || (kind === 'vote-response' && message.granted))
+      this.#checkPromise(member, term);
     if (log.hardState.term < term)
       this.#fail(member, `sends ${kind} before term ${term} is durable`);
     if (kind === 'vote-request') {
@@ -263,14 +278,29 @@ export class Consensus {
     member.changedVotersAt = raft.configurationIndex;
   }
 
+  #holdsLease({ node, replica }: Member): boolean {
+    const { localTime, isPaused } = node.machine;
+    if (node.replica !== replica || !replica.raft.holdsLease(localTime)) return false;
+    // A machine that was suspended corrects its clock before it reads anything.
+    return !(isPaused && this.#run.conditions.held(['wrong-clock'], 0));
+  }
+
+  /** A member elects nobody while a lease rests on its promise, even if it has restarted (SPEC, R11). */
+  #checkPromise(voter: Member, term: number): void {
+    for (const leader of this.#members.values()) {
+      const { raft } = leader.replica;
+      if (raft.term >= term || !this.#holdsLease(leader)) continue;
+      if (raft.progressOf(voter.replica.self)?.leaseEnd > leader.node.machine.localTime)
+        this.#fail(voter, `votes in term ${term} during its promise to ${leader.node.name}`);
+    }
+  }
+
   /** A lease must end before another node can lead (SPEC, R11). */
   #checkLease(member: Member): void {
+    if (!this.#holdsLease(member)) return;
     const { node, replica, handedOverIn } = member;
     const { raft } = replica;
-    const { localTime, isPaused } = node.machine;
-    if (node.replica !== replica || !raft.holdsLease(localTime)) return;
-    // A machine that was suspended corrects its clock before it reads anything.
-    if (isPaused && this.#run.conditions.held(['wrong-clock'], 0)) return;
+    const { localTime } = node.machine;
     // The only voter needs no promises.
     if (
       votersOf(raft.configuration).length > 1 &&

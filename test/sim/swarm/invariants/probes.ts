@@ -7,29 +7,28 @@ import { type Keyspace, PROGRAMS_INDEX } from '../../../../src/keyspace/keyspace
 import type { KeyObserver } from '../../../../src/keyspace/observer.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import { isError } from '../../../../src/resp/reply.ts';
+import { HANDED_BACK, NOT_LEADING, NOT_RUN } from '../../../../src/server/proxy/protocol.ts';
 import type { Server } from '../../../../src/server/server.ts';
 import { THIS_BUILD } from '../../builds.ts';
 import type { Group, Node } from '../fleet.ts';
 import type { Run } from '../run.ts';
 import { Consensus } from './consensus.ts';
 import { entryAt } from './durable-log.ts';
+import { after, before } from './hooks.ts';
 import { Moves } from './moves.ts';
+import { Proxying, type Received } from './proxy.ts';
 import { type Arrival, arrivalOf, checkRead } from './reads.ts';
 import { type Change, isBackground, Transactions } from './transactions.ts';
 
-/** Calls `listener` with the arguments of each call of a method, before the method runs. */
-function before(owner: object, name: string, listener: (...args: never[]) => void): void {
-  const method = owner[name].bind(owner);
-  owner[name] = (...args: never[]) => {
-    listener(...args);
-    return method(...args);
-  };
-}
+const REFUSALS: readonly number[] = [NOT_LEADING, NOT_RUN, HANDED_BACK];
 
 export class Probes {
   readonly #run: Run;
   readonly #transactions: Transactions;
   readonly #moves: Moves;
+  readonly #proxying: Proxying;
+  /** For each client of another node, the commands that have arrived, by their numbers. */
+  readonly #received: WeakMap<object, Map<number, Received>> = new WeakMap();
   readonly #groups: Map<Group, Consensus> = new Map();
   readonly #probed: WeakSet<Replica | Server> = new WeakSet();
   /** A server of an earlier release has run. It has no probes, so what the others do cannot be judged. */
@@ -39,6 +38,7 @@ export class Probes {
     this.#run = run;
     this.#transactions = new Transactions(run);
     this.#moves = new Moves(run);
+    this.#proxying = new Proxying(run);
   }
 
   /** Begins to watch a member, unless it is watched already. */
@@ -54,7 +54,11 @@ export class Probes {
     if (replica.isWitness) return;
     before(replica.readIndexes, 'requested', (from) => consensus.askedForIndex(replica, from));
     this.#watchEntries(replica, group, consensus);
+    this.#watchProposals(node, replica, consensus);
+    if (this.#probed.has(node.server)) return;
+    this.#probed.add(node.server);
     this.#watchReads(node);
+    this.#watchProxy(node);
   }
 
   /** All members of the group have gone back to older files, which voids what they have promised. */
@@ -90,11 +94,53 @@ export class Probes {
     };
   }
 
-  #watchReads(node: Node): void {
+  #watchProposals(node: Node, replica: Replica, consensus: Consensus): void {
+    const { appender, outcomes, raft } = replica;
+    const proxying = this.#proxying;
+    proxying.opened(node.server.proxy.member, {
+      node: raft.self,
+      incarnation: outcomes.incarnation,
+    });
+    after(appender, 'command', (_index, pending) => {
+      const received = this.#received
+        .get(pending.session?.transport)
+        ?.get(pending.header?.sequence);
+      proxying.appended(node, consensus, pending, received);
+    });
+    let checked = 0;
+    before(raft, 'takeEffects', () => {
+      if (replica.applied === checked || replica.snapshots.isLoading) return;
+      checked = replica.applied;
+      proxying.checkOutcomes(node, consensus, replica);
+    });
+  }
+
+  #watchProxy(node: Node): void {
     const { server } = node;
-    if (this.#probed.has(server)) return;
-    this.#probed.add(server);
-    const { reads } = server;
+    const { proxy, groups, dispatcher } = server;
+    const proxying = this.#proxying;
+    const known = new WeakSet();
+    after(groups.links, 'linkTo', (link) => {
+      if (!known.has(link)) proxying.opened(link, { node: link.origin, incarnation: 0 });
+      known.add(link);
+    });
+    before(server, 'newSession', (client) => {
+      if (client.kind !== 'proxy') return;
+      const received = new Map<number, Received>();
+      this.#received.set(client, received);
+      before(client, 'receive', ({ head, user }) => received.set(head.request, { head, user }));
+    });
+    before(proxy, 'decided', (link, command, verdict) =>
+      proxying.decided(node, link, command, verdict),
+    );
+    before(proxy, 'replied', (link, command, { status }) => {
+      if (REFUSALS.includes(status)) proxying.decided(node, link, command, 'resend');
+    });
+    before(dispatcher, 'readHere', (read) => proxying.readsHere(node, proxy.member, read));
+  }
+
+  #watchReads(node: Node): void {
+    const { reads } = node.server;
     const consensus = (): Consensus => this.#groups.get(node.group);
     const arrive = (session): Arrival => arrivalOf(this.#run, consensus(), node, session);
     const check = (arrival: Arrival, { command, slot = -1, isFollowerRead = false }): void => {

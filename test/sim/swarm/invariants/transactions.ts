@@ -1,8 +1,9 @@
 /** The rules of src/slots/commit/SPEC.md, checked over the logs of all groups as they are applied. */
 import type { PartRequest } from '../../../../src/commands/cross-group/format.ts';
+import { keptChanges } from '../../../../src/commands/cross-group/records.ts';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
 import type { KeyChange } from '../../../../src/keyspace/observer.ts';
-import type { Ledger, Lock } from '../../../../src/slots/commit/ledger.ts';
+import type { Decision, Ledger, Lock } from '../../../../src/slots/commit/ledger.ts';
 import type { Group } from '../fleet.ts';
 import type { Run } from '../run.ts';
 
@@ -27,9 +28,10 @@ interface View {
   readonly decisions: ReadonlySet<string>;
 }
 
-interface Decided {
+interface Decided extends Decision {
   readonly home: Group;
-  readonly writers: readonly string[];
+  /** For each writer, what the transaction has made of the keys that it has lent. */
+  readonly changes: ReadonlyMap<string, string>;
   readonly at: number;
 }
 
@@ -38,6 +40,7 @@ const PINNING_LEVEL = 4;
 
 /** The id in the head of a part. */
 const PART = /\r\n\[\d+,"([^"]+)"/;
+const COMMIT = /\r\n(?:commit|recover)\r\n\$\d+\r\n(\S+)\r\n(.*)$/s;
 const INQUIRY = /\r\ninquire\r\n\$\d+\r\n(\S+)\r\n$/;
 
 /** Whether the clock or a lack of memory makes this change, and not a command. */
@@ -127,15 +130,16 @@ export class Transactions {
       if (lock.index === entry.index) this.#checkExclusive(group, lock, view);
     // With a group's data, its decisions or its promises are lost, and the operator has accepted that.
     if (this.#run.fleet.hasLostData) return;
-    for (const { id, writers } of decisions.values())
-      if (!before.decisions.has(id) && !writers.includes(group.id))
-        this.#decide(group, id, writers, entry);
+    for (const decision of decisions.values())
+      if (!before.decisions.has(decision.id) && !decision.writers.includes(group.id))
+        this.#decide(group, keyspace, decision, entry);
     if (entry.changes.some(({ how }) => !isBackground(how))) this.#checkProtected(group, entry);
     for (const { id, home, isShared, isRead } of [...before.locks.values(), ...locks.values()])
       if (isShared && home !== group.id && (isRead || !locks.has(id)))
         this.#unprotected.set(id, group);
     for (const lock of before.locks.values())
       if (!locks.has(lock.id)) this.#checkOutcome(group, lock, entry);
+    this.#checkCommit(group, entry);
     this.#checkInquiry(group, keyspace, entry);
     for (const id of before.decisions) if (!decisions.has(id)) this.#checkForgotten(group, id);
   }
@@ -180,8 +184,10 @@ export class Transactions {
   }
 
   /** A writer without its lock has aborted, or was never asked. */
-  #decide(home: Group, id: string, writers: readonly string[], { text }: Applied): void {
-    this.#decided.set(id, { home, writers, at: this.#run.now });
+  #decide(home: Group, keyspace: Keyspace, decision: Decision, { text }: Applied): void {
+    const { id, writers } = decision;
+    const changes = keptChanges(keyspace, decision);
+    this.#decided.set(id, { ...decision, home, changes, at: this.#run.now });
     // `REPLICAOF` makes the groups give up their keys, whatever those have become (docs/standby.md).
     if (this.#mustAbort.has(id) && !text().includes('{"kind":"enlist"'))
       this.#fail(home, `commits ${id}, whose locked keys have changed`);
@@ -207,6 +213,16 @@ export class Transactions {
     const isWriter = this.#decided.get(id)?.writers.includes(group.id) === true;
     if (commits && !isWriter) this.#fail(group, `commits ${id}, which its home has not`);
     if (!commits && isWriter) this.#fail(group, `aborts ${id}, which its home has committed`);
+  }
+
+  /** Whoever sends a writer its commit, the coordinator or a recovery, sends what the home has decided. */
+  #checkCommit(group: Group, { text }: Applied): void {
+    const [, id, rest] = this.#decided.size > 0 ? (COMMIT.exec(text()) ?? []) : [];
+    const { writers, changes, times } = this.#decided.get(id) ?? {};
+    if (writers?.includes(group.id) !== true) return;
+    const words = [changes.get(group.id), times?.[group.id] ?? []].flat().map(String);
+    if (rest !== words.map((word) => `$${word.length}\r\n${word}\r\n`).join(''))
+      this.#fail(group, `commits ${id} with other values, or at another time, than its home`);
   }
 
   /** A home that has no decision tells the group that asks to abort, so a late `decide` must fail. */
