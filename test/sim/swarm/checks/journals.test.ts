@@ -40,6 +40,12 @@ t.test('the last value has each acknowledged write once, and no refused one', as
   t.match(faults({ ...WRITER, kind: 'refused', error: 'OOM' }, '1;'), [/although it got OOM/]);
 });
 
+t.test('the reply to a write is the length that it has given its journal', async (t) => {
+  const faults = (value) => [...journalsOf({ ...WRITER, value }).faultsOf('a', '1;')];
+  t.same(faults(2), []);
+  t.match(faults(4), [/got the length 4, but has made it 2/]);
+});
+
 t.test('the loss of a group excuses only the pipelines that had several keys', async (t) => {
   const journals = journalsOf(WRITER, { sends: [['a', 3]] });
   journals.losses = 1;

@@ -11,6 +11,8 @@ export interface Write {
   readonly token: number;
   readonly key: string;
   readonly pipeline: Pipeline;
+  /** Another key that it changes, which may be in another group. */
+  readonly beside?: string;
   /** A later write of its pipeline that took effect first. */
   ranAfter?: number;
   result?: Outcome;
@@ -54,9 +56,14 @@ export class Journals {
   /** What is wrong with the last value of a key. */
   *faultsOf(key: string, value: unknown): Iterable<string> {
     const found = new Set<number>();
+    let length = 0;
     for (const token of tokensIn(value)) {
       if (found.has(token)) yield `write ${token} to ${key} has run twice`;
       found.add(token);
+      length += `${token};`.length;
+      const reply = this.writes.get(token).result.value;
+      if (this.losses === 0 && typeof reply === 'number' && reply !== length)
+        yield `write ${token} to ${key} got the length ${reply}, but has made it ${length}`;
     }
     for (const write of this.#writesTo(key)) {
       const { token, ranAfter, result } = write;
@@ -107,7 +114,7 @@ export class Journals {
    */
   #mustLast({ key, pipeline, result }: Write): boolean {
     const hasOtherKeys = pipeline.commands.some((one) =>
-      isWrite(one) ? one.key !== key : one.keys.some((other) => other !== key),
+      (isWrite(one) ? [one.key, one.beside ?? key] : one.keys).some((other) => other !== key),
     );
     return result.error === '' && !(hasOtherKeys && pipeline.losses < this.losses);
   }

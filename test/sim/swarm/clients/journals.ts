@@ -17,10 +17,15 @@ const MAX_PIPELINE = 12;
 const READS = [0, 0, 0.3, 0.5, 1];
 /** And one of these shares of its writes, and of its reads of several keys, are scripts. */
 const SCRIPTS = [0, 0, 0, 0.5, 1];
+const LOANS = [0, 0, 0.3];
 /** A node cannot tell that it uses no other key, so the standalone port sends it in chains. */
 const SCRIPT = "return redis.call('APPEND', KEYS[#KEYS], ARGV[1])";
+/** One group lends its key to the other, and gets the new value with the commit. */
+const LOAN_SCRIPT = `redis.call('INCR', KEYS[1]) ${SCRIPT}`;
 /** To run this script, a node copies the keys of other groups, and takes shared locks there. */
 const READ_SCRIPT = "return redis.call('MGET', unpack(KEYS))";
+/** A leader refuses this write without an entry, so no log can tell its node the outcome. */
+export const MISTYPED = 'mistyped';
 /** The end of a write in a log entry. A move carries tokens too, but not as commands. */
 const APPENDS = /\r\n\S+journal\r\n\$\d+\r\n(\d+);/g;
 
@@ -31,6 +36,8 @@ interface Mix {
   readonly tags?: readonly string[];
   /** The least number of commands. */
   readonly least?: number;
+  /** About this share of the writes are scripts with a second key, for which groups lend keys. */
+  readonly loans?: number;
 }
 
 const newJournals = (): Journals => new Journals();
@@ -46,7 +53,9 @@ function wordsOf(command: Write | Read, asScript: boolean): Words {
     if (keys.length === 1) return ['GET', ...keys];
     return [...(asScript ? ['EVAL_RO', READ_SCRIPT, `${keys.length}`] : ['MGET']), ...keys];
   }
-  return [...(asScript ? ['EVAL', SCRIPT, '1'] : ['APPEND']), command.key, `${command.token};`];
+  const { key, token, beside } = command;
+  if (beside !== undefined) return ['EVAL', LOAN_SCRIPT, '2', beside, key, `${token};`];
+  return [...(asScript ? ['EVAL', SCRIPT, '1'] : ['APPEND']), key, `${token};`];
 }
 
 export class JournalClient {
@@ -74,6 +83,7 @@ export class JournalClient {
       scripts = pick(random, SCRIPTS),
       tags = TAGS,
       least = 1,
+      loans = scripts > 0 ? pick(random, LOANS) : 0,
     } = mix;
     const { pipelines, writes } = this.#run.state(newJournals);
     const pipeline: Pipeline = { commands: [], applied: 0, losses: this.#run.keys.losses };
@@ -81,14 +91,18 @@ export class JournalClient {
     for (let left = between(random, least, least + MAX_PIPELINE - 1); left > 0; left--) {
       if (random.chance(reads)) commands.push(this.#anyRead(tags));
       else {
-        const write = { token: writes.size + 1, key: this.#anyKey(tags), pipeline };
+        const beside =
+          this.#crossesSlots && random.chance(loans) ? this.#anyKey(TAGS, 'beside') : undefined;
+        const write = { token: writes.size + 1, key: this.#anyKey(tags), beside, pipeline };
         writes.set(write.token, write);
         commands.push(write);
       }
     }
     pipelines.push(pipeline);
     const words = commands.map((command) => wordsOf(command, random.chance(scripts)));
-    const results = await this.connection.send(words);
+    const place = random.chance(0.2) ? random.below(words.length) : undefined;
+    if (place !== undefined) words.splice(place, 0, ['INCRBY', this.#anyKey(tags), MISTYPED]);
+    const results = (await this.connection.send(words)).filter((_, i) => i !== place);
     for (const [i, command] of commands.entries()) command.result = results[i];
   }
 
@@ -100,8 +114,8 @@ export class JournalClient {
     [read.result] = await this.connection.send([wordsOf(read, true)]);
   }
 
-  #anyKey(tags: readonly string[]): string {
-    return `${this.#run.keys.prefix(pick(this.#random, tags))}journal`;
+  #anyKey(tags: readonly string[], name = 'journal'): string {
+    return `${this.#run.keys.prefix(pick(this.#random, tags))}${name}`;
   }
 
   #anyRead(tags: readonly string[]): Read {

@@ -7,6 +7,7 @@ import {
   SCRIPTS,
   WRITE_SECOND,
 } from '../../clients/family-scripts.ts';
+import { MISTYPED } from '../../clients/journals.ts';
 import { isAboveFirstLevel } from '../../settings.ts';
 import type { Trial } from '../trial.ts';
 import type { Exemption } from './exemption.ts';
@@ -74,6 +75,12 @@ export const OF_OPERATORS: readonly Exemption[] = [
 
 /** The errors that a client brings about with its own commands. */
 export const OF_CLIENTS: readonly Exemption[] = [
+  {
+    name: 'mistyped number',
+    reason: 'Some pipelines have an invalid command between the others.',
+    errors: /^ERR value is not an integer/,
+    applies: ({ words }) => words[2] === MISTYPED,
+  },
   {
     name: 'random command',
     reason: 'It meets a value that does not suit it, or an empty dataset refuses it too.',
