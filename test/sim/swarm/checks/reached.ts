@@ -1,8 +1,11 @@
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { ReadableDatabase } from '../../../../src/keyspace/readable-database.ts';
 import { keyBytes } from '../../../../src/keyspace/weight.ts';
+import { Outcomes } from '../../../../src/replica/outcomes/outcomes.ts';
+import { replyBytes } from '../../../../src/resp/encoder.ts';
 import { LockQueue } from '../../../../src/server/groups/cross-group/lock-queue.ts';
 import { Reruns } from '../../../../src/server/groups/cross-group/reruns.ts';
+import { ProxyClient } from '../../../../src/server/proxy/client.ts';
 import { ReplyRoom } from '../../../../src/server/session/reply-room.ts';
 import { Periods } from '../periods.ts';
 import type { Run } from '../run.ts';
@@ -10,6 +13,9 @@ import type { Trial } from './trial.ts';
 
 /** Bytes that each copied key counts besides its value. */
 const BYTES_OF_A_KEY = 512;
+const BYTES_OF_AN_OUTCOME = 64;
+/** Milliseconds. Until a node has confirmed its replies, a dropped outcome could be that of any write. */
+const ACKNOWLEDGED_WITHIN = 1000;
 
 type Span = Pick<Trial, 'start' | 'end'>;
 
@@ -59,6 +65,7 @@ export class Reached {
       'replyRoom' in limits && [this.#watchReplies(limits.replyRoom)],
       'lockWaiters' in limits && [this.#watchLockQueues(limits.lockWaiters)],
       'reruns' in limits && [this.#watchReruns(limits.reruns)],
+      'outcomeBytes' in limits && this.#watchOutcomes(limits.outcomeBytes),
       'lentBytes' in limits && this.#watchKeys(),
     ].flatMap((some) => some || []);
     return () => {
@@ -75,6 +82,11 @@ export class Reached {
   lockWaiters({ needed, start, end }: Trial): boolean {
     const queues = needed.groups.map(({ clusterId }) => `queue of ${clusterId}`);
     return this.#marks.held(queues, start, end);
+  }
+
+  /** Whether its node has lost the reply to a write, and the outcomes kept for it had outgrown their room. */
+  outcomeBytes({ node, start, end }: Trial): boolean {
+    return this.#marks.held([`outcomes for ${node.name}`], start, end);
   }
 
   /** Whether a script had used up its reruns, and missed a key again. */
@@ -126,6 +138,37 @@ export class Reached {
       this.#reruns.set(script, count);
       if (count > most) this.#marks.mark('reruns');
     });
+  }
+
+  #watchOutcomes(room: number): (() => void)[] {
+    const { fleet } = this.#run;
+    /** For each member and origin, the outcomes that are not acknowledged. */
+    const kept = new WeakMap<Outcomes, Map<number, { index: number; bytes: number }[]>>();
+    const outgrownAt = new Map<number, number>();
+    const keptFor = (member: Outcomes, origin: number) => {
+      if (!kept.has(member)) kept.set(member, new Map());
+      if (!kept.get(member).has(origin)) kept.get(member).set(origin, []);
+      return kept.get(member).get(origin);
+    };
+    return [
+      after(Outcomes.prototype, 'begin', (member, [{ node, acknowledged }]) => {
+        const outcomes = keptFor(member, node);
+        while (outcomes[0]?.index <= acknowledged) outcomes.shift();
+      }),
+      after(Outcomes.prototype, 'ended', (member, [{ node }, index, reply]) => {
+        const outcomes = keptFor(member, node);
+        outcomes.push({ index, bytes: BYTES_OF_AN_OUTCOME + replyBytes(reply) });
+        const sum = outcomes.reduce((all, { bytes }) => all + bytes, 0);
+        if (sum > room || replyBytes(reply) > room / 2) outgrownAt.set(node, this.#run.now);
+      }),
+      after(ProxyClient.prototype, 'decided', (proxy, [link, command, verdict]) => {
+        const node = verdict === 'unknown' && fleet.all.find((one) => one.server?.proxy === proxy);
+        if (!node) return;
+        const sentAt = this.#run.now - (node.machine.localTime - command.sentAt);
+        if (outgrownAt.get(link.origin ?? node.replica?.self) >= sentAt - ACKNOWLEDGED_WITHIN)
+          this.#marks.mark(`outcomes for ${node.name}`);
+      }),
+    ];
   }
 
   /** A value that is too large may exist only in a run that is then rolled back. */

@@ -4,7 +4,7 @@ import { blockingTime } from '../../clients/commands.ts';
 import { SCRIPTS, WRITE_SECOND } from '../../clients/family-scripts.ts';
 import { asksFormerHolder, isNearlyFull } from '../needs.ts';
 import { LATE, type Trial } from '../trial.ts';
-import { DISCONNECTED, type Exemption } from './exemption.ts';
+import { DISCONNECTED, type Exemption, UNSERVED } from './exemption.ts';
 
 const LOCKED = /^TRYAGAIN a slot is locked/;
 
@@ -38,6 +38,13 @@ export const AT_LIMITS: readonly Exemption[] = [
     errors: /^(ERR )?the script has used undeclared keys of other groups/,
     applies: (trial) =>
       trial.isStandalone && trial.sends(/^(EVAL|FCALL|SORT)/i) && trial.run.reached.reruns(trial),
+  },
+  {
+    name: 'dropped outcomes',
+    reason:
+      'A group keeps only so many replies for a node that has lost its connection (docs/clients.md).',
+    errors: UNSERVED,
+    applies: (trial) => trial.run.reached.outcomeBytes(trial),
   },
   {
     name: 'full lock queue',

@@ -1,6 +1,9 @@
 import t from 'tap';
 import { ErrorReply } from '../../../../../src/resp/reply.ts';
 import { Connection } from '../../connection.ts';
+import { disconnect, separate } from '../../faults/network.ts';
+import { keepDown } from '../../faults/processes.ts';
+import { slotOf, TAGS } from '../../keys.ts';
 import { lowerLimits } from '../../limits.ts';
 import { story } from '../../story.ts';
 import { judge } from '../errors.ts';
@@ -121,3 +124,28 @@ for (const { name, limits, before, reaching } of CASES) {
     ),
   );
 }
+
+t.test('dropped outcomes: only a node that has lost its replies may not know them', (t) =>
+  story(
+    t,
+    { groups: [1, 1] },
+    async (run, [node, other]) => {
+      run.scenario.limits = { outcomeBytes: 1 };
+      t.teardown(lowerLimits(run.scenario.limits));
+      t.teardown(run.reached.watch());
+      // The probes of a running server would call the methods that were there before the watch.
+      await keepDown(run, run.simulation.random, [node], 1);
+      const words = ['INCR', `{${TAGS.find((tag) => other.group.serves(slotOf(tag)))}}`];
+      const connection = new Connection(run, run.simulation.random, { node, isStandalone: true });
+      await run.sleep(7000);
+      t.equal((await connection.call(...words)).value, 1);
+      t.notOk(accepts(run, node, words, 'TIMEOUT no reply'));
+      const writing = connection.call(...words);
+      await separate(run, [other], 10, { isOneWay: true });
+      disconnect(run, node, [other], 'both');
+      t.match((await writing).error, /^TIMEOUT/);
+      t.ok(run.reached.outcomeBytes({ node, start: run.now - 1000, end: run.now }));
+    },
+    { ...PORT, 'raft.election-hold': '3000' },
+  ),
+);
