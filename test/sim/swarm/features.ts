@@ -23,6 +23,7 @@ import { pipelines, readers, sweep, transactions, watchers } from './clients/cou
 import { crossBank } from './clients/cross-group/bank.ts';
 import { crossBatches, crossFlushes } from './clients/cross-group/batches.ts';
 import { crossDeadlines } from './clients/cross-group/deadlines.ts';
+import { crossDraws } from './clients/cross-group/draws.ts';
 import { crossText } from './clients/cross-group/full-text.ts';
 import { crossIndexOptions } from './clients/cross-group/index-options.ts';
 import { crossLeases } from './clients/cross-group/leases.ts';
@@ -55,8 +56,9 @@ import { sentinelFailover } from './copies/sentinel.ts';
 import { DEPLOYMENTS } from './deployments/features.ts';
 import { readdress } from './faults/addresses.ts';
 import { inElection, inFork, inTransfer } from './faults/aimed/elections.ts';
-import { inMove } from './faults/aimed/moves.ts';
-import { inBatch, inTransaction } from './faults/aimed/transactions.ts';
+import { inMove, moveStorm } from './faults/aimed/moves.ts';
+import { clientRace, electionStorm, linkStorm } from './faults/aimed/storms.ts';
+import { commitStorm, inBatch, inTransaction } from './faults/aimed/transactions.ts';
 import { inWrite } from './faults/aimed/writes.ts';
 import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
 import { clone } from './faults/clones.ts';
@@ -99,7 +101,7 @@ const CROSS_GROUP: readonly Feature[] = [
     autoPlacement,
   ],
   ...[crossPipelines, longPipelines, crossMessages, crossDeadlines, crossFamilies, crossModelled],
-  ...[crossReplies, crossLeases, crossVisitors],
+  ...[crossReplies, crossLeases, crossVisitors, crossDraws],
   subscribers,
 ];
 
@@ -128,6 +130,7 @@ export const ACTIONS: readonly Feature[] = [
 export const FAULTS: readonly Feature[] = [
   ...SLOW_MINORITIES,
   ...[inElection, inFork, inTransfer, inWrite, inBatch, inTransaction, inMove],
+  ...[electionStorm, linkStorm, moveStorm, commitStorm, clientRace],
   ...[crash, absence, deadMinority, powerCut, relay, pause, stall, hungGroup, busy],
   ...[partition, isolation, cut, lag, reset, awayAndBack],
   ...[damage, damageAll, rollback, skippedEntries],
@@ -159,7 +162,7 @@ export const THEMES: Readonly<Record<string, Theme>> = {
     shapes: [{ groups: [3] }, { groups: [3] }, { groups: [5] }],
     features: [
       ...[journals, readers, transactions, users],
-      ...[inElection, inFork, inTransfer, inWrite, stall, lag, suspend],
+      ...[inElection, inFork, inTransfer, inWrite, electionStorm, linkStorm, stall, lag, suspend],
     ],
   },
   commit: {
@@ -169,15 +172,9 @@ export const THEMES: Readonly<Record<string, Theme>> = {
     // only with three groups can one writer have a commit that another lacks.
     shapes: [{ groups: [2, 2] }, { groups: [3, 3] }, { groups: [2, 2, 2] }, { groups: [2, 2, 2] }],
     features: [
-      journals,
-      crossBank,
-      crossPipelines,
-      crossLeases,
-      inTransaction,
-      inBatch,
-      inMove,
-      inWrite,
-      lag,
+      ...[journals, crossBank, crossPipelines, crossLeases, crossDraws],
+      ...[inTransaction, inBatch, inMove, inWrite, lag],
+      ...[linkStorm, moveStorm, commitStorm, clientRace],
     ],
   },
   repair: {

@@ -47,7 +47,7 @@ export const SETTINGS: readonly Setting[] = [
     draw: () => ({ 'notify-keyspace-events': 'K$' }),
   },
   {
-    chance: ({ features }) => (features.includes('aim-at-transfer') ? 0.5 : 0.15),
+    chance: ({ features }) => (features.includes('aim-at-transfer') ? 0.4 : 0.15),
     draw: () => ({ 'raft.quorum-reads': 'lease' }),
   },
   { chance: 0.15, draw: () => ({ 'raft.election-hold': '0' }) },
@@ -114,7 +114,9 @@ export const SETTINGS: readonly Setting[] = [
   {
     chance: ({ features }) =>
       features.some((name) =>
-        /^(standalone-|cross-|aim-at-(transaction|batch)$|standby$|archive$)/.test(name),
+        /^(standalone-|cross-|aim-at-(transaction|batch)$|commit-storm$|standby$|archive$)/.test(
+          name,
+        ),
       )
         ? 1
         : 0.2,

@@ -37,7 +37,12 @@ const levelIn = ({ members }: Group): number =>
   Math.max(0, ...members.map(({ keyspace }) => keyspace.level));
 
 /** Moves some of the slots that hold keys. Returns whether they have moved. */
-async function moveSome(run: Run, random: Prng, source?: Group, target?: Group): Promise<boolean> {
+export async function moveSome(
+  run: Run,
+  random: Prng,
+  source?: Group,
+  target?: Group,
+): Promise<boolean> {
   const leader = source?.leader;
   const served = shuffled(random, TAGS.map(slotOf)).filter((slot) => source?.serves(slot));
   const slots = served.filter((_, i) => i === 0 || random.chance(0.6));

@@ -12,7 +12,7 @@ import { slowSyncs } from '../disks.ts';
 import { separate } from '../network.ts';
 import { keepDown } from '../processes.ts';
 import { awaitGroupOf, hasSpareCopy, tagsOf } from '../targets.ts';
-import { awaitMoment, LOOK, type Moment, PATIENCE, strikeAt } from './strikes.ts';
+import { LOOK, type Moment, PATIENCE, strikeAt } from './strikes.ts';
 
 /** It leads, and has yet to commit an entry. */
 function hasJustWon({ replica }: Node): boolean {
@@ -48,29 +48,6 @@ async function readAtTakeover(
   for (const { connection } of clients) connection.close();
 }
 
-/** The followers of a leader that is cut off restart at once, and are told to campaign during its lease. */
-async function restartUnderLease(
-  run: Run,
-  random: Prng,
-  followers: readonly Node[],
-): Promise<void> {
-  await keepDown(run, random, followers, 1);
-  const candidate = pick(random, followers);
-  await run.tasks.until(() => followers.every(({ isVoter }) => isVoter), PATIENCE, 5);
-  await run.conditions.during('outage', () => run.ask(candidate, 'RAFT.TIMEOUT_NOW'));
-}
-
-/** A candidate goes on to the next term while the votes for its present one are still on their way. */
-async function hurryCandidate(run: Run, { nodes }: Group): Promise<boolean> {
-  const isAsking = ({ replica }: Node): boolean => replica?.raft.role === 'candidate';
-  const candidate = await awaitMoment(run, () => nodes.find(isAsking));
-  if (candidate === undefined) return false;
-  // It asks for votes only when its own is on its slow disk.
-  await run.tasks.until(() => run.now >= candidate.machine.disk.slowUntil, PATIENCE, 5);
-  await run.conditions.during('outage', () => run.ask(candidate, 'RAFT.TIMEOUT_NOW'));
-  return true;
-}
-
 export const inElection: Feature = {
   name: 'aim-at-election',
   chance: 0.4,
@@ -95,15 +72,10 @@ export const inElection: Feature = {
     // With slow disks, the new leader is asked for reads long before it has committed an entry.
     const others = nodes.filter((node) => node !== leader && node.isVoter);
     const slow = random.chance(0.4) ? others : [];
-    const hasLease = leader.replica?.raft.holdsLease(leader.machine.localTime);
-    const restarts = hasLease && random.chance(0.5) && restartUnderLease(run, random, others);
     const reading = readAtTakeover(run, random, group, others);
     const syncs = slow.map((node) => slowSyncs(run, node, between(random, 50, 150), 2500));
-    const isHurried = slow.length > 0 && random.chance(0.4);
-    const hasStruck = await (isHurried
-      ? hurryCandidate(run, group)
-      : strikeAt(run, random, electionIn(group, random)));
-    await Promise.all([loss, restarts, reading, ...syncs]);
+    const hasStruck = await strikeAt(run, random, electionIn(group, random));
+    await Promise.all([loss, reading, ...syncs]);
     return hasStruck;
   },
 };
@@ -127,13 +99,24 @@ export const inTransfer: Feature = {
 };
 
 /** Sends the node a pipeline of writes that change nothing. */
-async function fillLog(run: Run, random: Prng, node: Node): Promise<void> {
+export async function fillLog(run: Run, random: Prng, node: Node): Promise<void> {
   const tag = TAGS.find((one) => node.group?.serves(slotOf(one)));
   if (tag === undefined) return;
   const connection = new Connection(run, random, { node });
   const write = ['DEL', `${run.keys.prefix(tag)}absent`];
   await connection.send(new Array(anyScale(random, 2, 20)).fill(write));
   connection.close();
+}
+
+/** The successor dies, and the old leader asks for votes with its forked log. */
+async function revert(run: Run, random: Prng, successor: Node, leader: Node): Promise<void> {
+  const loss = keepDown(run, random, [successor], between(random, 1500, 3000));
+  // Left alone, the node with the newer log would nearly always ask for votes first.
+  for (let left = random.below(4); left > 0; left--) {
+    await run.sleep(random.below(300));
+    await run.conditions.during('outage', () => run.ask(leader, 'RAFT.TIMEOUT_NOW'));
+  }
+  await loss;
 }
 
 /**
@@ -156,34 +139,29 @@ export const inFork: Feature = {
     const [follower, ...others] = shuffled(random, group.nodes).filter((node) => node !== leader);
     const side = others.length > 2 && random.chance(0.7) ? [leader, follower] : [leader];
     const removed =
-      side.length === 1 && group.isWhole && random.chance(0.3) ? follower.replica?.self : undefined;
+      side.length === 1 && group.isWhole && random.chance(0.5) ? follower.replica?.self : undefined;
     const apart = separate(run, side, () =>
       run.tasks.until(() => run.isCalming || findSuccessor(), PATIENCE, LOOK),
     );
     run.stir();
-    // Its entries may still be on their way to the disk when its successor replaces them.
-    if (random.chance(0.25))
-      run.tasks.spawn(() => slowSyncs(run, leader, between(random, 500, 900), 3000));
-    // A change of members is in force as soon as it is in the log, and must go when that is truncated.
-    if (removed !== undefined)
-      run.tasks.spawn(() =>
+    const faults = [
+      // Its entries may still be on their way to the disk when its successor replaces them.
+      random.chance(0.25) && slowSyncs(run, leader, between(random, 500, 900), 3000),
+      // A change of members is in force as soon as it is in the log, and must go when that is truncated.
+      removed !== undefined &&
         removing(run, () => run.ask(leader, 'RAFT.NODE', 'REMOVE', `${removed}`, 'FORCE')),
-      );
-    // Its log is to get longer than that of its successor.
-    run.tasks.spawn(() => fillLog(run, random, leader));
-    // That follower may lose the next term as a candidate, with entries that the winner lacks.
-    if (side.length > 1 && random.chance(0.5))
-      run.tasks.spawn(() => run.sleep(20).then(() => run.ask(follower, 'RAFT.TIMEOUT_NOW')));
+      // Its log is to get longer than that of its successor.
+      fillLog(run, random, leader),
+      // That follower may lose the next term as a candidate, with entries that the winner lacks.
+      side.length > 1 &&
+        random.chance(0.5) &&
+        run.sleep(20).then(() => run.ask(follower, 'RAFT.TIMEOUT_NOW')),
+    ];
     await apart;
     const successor = findSuccessor();
-    if (successor === undefined) return false;
-    if (random.chance(0.25)) return true;
-    const loss = keepDown(run, random, [successor], between(random, 1500, 3000));
-    // Left alone, the node with the newer log would nearly always ask for votes first.
-    for (let left = random.below(4); left > 0; left--) {
-      await run.sleep(random.below(300));
-      await run.conditions.during('outage', () => run.ask(leader, 'RAFT.TIMEOUT_NOW'));
-    }
-    return loss;
+    if (successor !== undefined && random.chance(0.75))
+      await revert(run, random, successor, leader);
+    await Promise.all(faults);
+    return successor !== undefined;
   },
 };

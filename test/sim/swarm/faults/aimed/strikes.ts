@@ -85,10 +85,14 @@ function cutGroup(run: Run, random: Prng, node: Node, parties: readonly Node[]):
   return separate(run, node.group.nodes, lasting(random, 0.3));
 }
 
+export function proxyTimeout({ scenario }: Run): number {
+  return Number(scenario.settings['raft.proxy-response-timeout'] ?? 10_000);
+}
+
 /** Longer than a call waits for a leader, and mostly longer than it waits for an answer. */
 function outlastingCalls(run: Run, random: Prng): number {
-  const timeout = Number(run.scenario.settings['raft.proxy-response-timeout'] ?? 10_000);
-  return Math.max(LONGEST_HOLD, random.chance(0.6) ? timeout : 0) + between(random, 100, 700);
+  const timeout = random.chance(0.6) ? proxyTimeout(run) : 0;
+  return Math.max(LONGEST_HOLD, timeout) + between(random, 100, 700);
 }
 
 /** The node's group is cut off until the calls to it and from it have been given up. */

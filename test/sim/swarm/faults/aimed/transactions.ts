@@ -7,13 +7,16 @@ import { TAGS } from '../../keys.ts';
 import { between, pick, shuffled } from '../../random.ts';
 import type { Run } from '../../run.ts';
 import { hasStandalonePort, levelOf } from '../../settings.ts';
-import { separate } from '../network.ts';
+import { disconnect, separate } from '../network.ts';
+import { keepDown } from '../processes.ts';
 import { awaitGroupOf, tagsOf } from '../targets.ts';
 import {
   awaitMoment,
+  compact,
   delayCommit,
   loseAnswers,
   type Moment,
+  PATIENCE,
   SILENCES,
   strandGroup,
   strike,
@@ -97,6 +100,31 @@ const AIMS: readonly Aim[] = [
   strandWriter('decided'),
 ];
 
+/** A party is back at once, but has lost what it knew, or its lead, or its connections. */
+function briefFault(stage: Stage): Aim {
+  const hit: Aim['hit'] = async (run, random, { coordinator, home, writer }) => {
+    const leader = pick(random, [home, writer]);
+    const draw = random.float();
+    if (draw < 0.7) {
+      if (draw < 0.2) await compact(run, leader);
+      await keepDown(run, random, [draw < 0.3 ? leader : coordinator], 1);
+    } else if (draw < 0.85)
+      await run.conditions.during('outage', () => run.ask(leader, 'RAFT.TRANSFER_LEADER'));
+    else
+      disconnect(
+        run,
+        coordinator,
+        [home, writer].filter((one) => one !== coordinator),
+        'both',
+      );
+  };
+  return { stage, hit };
+}
+
+const BRIEF_AIMS: readonly Aim[] = (['prepared', 'deciding', 'deciding', 'decided'] as const).map(
+  briefFault,
+);
+
 /** Finds a write of this coordinator that a group has prepared for another. */
 function transactionAt(
   { fleet: { groups } }: Run,
@@ -117,21 +145,25 @@ function transactionAt(
   return undefined;
 }
 
-async function strikeTransaction(run: Run, random: Prng): Promise<boolean> {
+async function strikeTransaction(run: Run, random: Prng, aims = AIMS): Promise<boolean> {
   const voters = run.fleet.nodes.filter(({ isVoter }) => isVoter);
   const followers = voters.filter(({ leads }) => !leads);
-  const { stage, needsFollower, hit } = pick(random, AIMS);
+  const { stage, needsFollower, hit } = pick(random, aims);
   const coordinator = pick(random, needsFollower && followers.length > 0 ? followers : voters);
   if (coordinator === undefined) return false;
   // The other clients may not write across groups just now. A pipeline runs as one transaction too.
   const client = new JournalClient(run, random, coordinator);
   const { connection } = client;
+  const loans = pick(random, [0, 1, 1]);
   const write = (): Promise<unknown> =>
-    random.chance(0.8)
-      ? client.send({ reads: pick(random, [0, 0.3]), scripts: 0, least: 8 })
+    random.chance(0.85)
+      ? client.send({ reads: pick(random, [0, 0.3]), scripts: 0, loans, least: 8 })
       : connection.call('DEL', ...TAGS.map((tag) => `${run.keys.prefix(tag)}aimed`));
   const writing = write().then(write);
-  const parties = await awaitMoment(run, () => transactionAt(run, coordinator, stage));
+  let isOver = false;
+  writing.then(() => (isOver = true));
+  await awaitMoment(run, () => (isOver ? true : transactionAt(run, coordinator, stage)));
+  const parties = run.isCalming ? undefined : transactionAt(run, coordinator, stage);
   const hasStruck = parties !== undefined && (await hit(run, random, parties)) !== false;
   await writing;
   connection.close();
@@ -159,7 +191,7 @@ async function outlastRead(run: Run, random: Prng): Promise<boolean> {
 export const inTransaction: Feature = {
   name: 'aim-at-transaction',
   chance: 0.7,
-  weight: 8,
+  weight: 4,
   fits: (draft) =>
     draft.shape.groups.length > 1 &&
     levelOf(draft) > 2 &&
@@ -168,4 +200,24 @@ export const inTransaction: Feature = {
   prepare: journals.prepare,
   check: journals.check,
   run: (run, random) => (random.chance(0.15) ? outlastRead : strikeTransaction)(run, random),
+};
+
+/** Several transactions in a row lose a party for a moment. Each is resolved before the next begins. */
+export const commitStorm: Feature = {
+  ...inTransaction,
+  name: 'commit-storm',
+  chance: 0.2,
+  weight: 3,
+  async run(run, random) {
+    const isResolved = (): boolean =>
+      run.fleet.groups.every(
+        ({ leader }) => leader?.replica.keyspace.crossGroup.ledger.locks.size === 0,
+      );
+    let hasStruck = false;
+    for (let left = between(random, 2, 4); left > 0 && !run.isCalming; left--) {
+      await run.tasks.until(isResolved, PATIENCE, 10);
+      if (await strikeTransaction(run, random, BRIEF_AIMS)) hasStruck = true;
+    }
+    return hasStruck;
+  },
 };

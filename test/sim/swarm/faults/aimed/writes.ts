@@ -7,9 +7,9 @@ import { between, pick } from '../../random.ts';
 import type { Run } from '../../run.ts';
 import { slowSyncs } from '../disks.ts';
 import { disconnect, separate } from '../network.ts';
-import { keepDown } from '../processes.ts';
+import { keepDown, keepPaused } from '../processes.ts';
 import { awaitGroupOf, hasSeveralNodes, tagsOf } from '../targets.ts';
-import { compact, type Moment, RESETS, strikeAt } from './strikes.ts';
+import { compact, type Moment, proxyTimeout, RESETS, strikeAt } from './strikes.ts';
 
 /**
  * A follower hears nothing from its leader while its client's writes are committed, and the others compact
@@ -36,11 +36,26 @@ async function missEntries(run: Run, random: Prng, group: Group, node: Node): Pr
   return hasStruck;
 }
 
+/** The leader stands still with a pipeline in its socket, until the node that has sent it has given up. */
+async function freezeLeader(run: Run, random: Prng, group: Group, node: Node): Promise<boolean> {
+  const client = new JournalClient(run, random, node);
+  const mix = { reads: 0, scripts: 0, tags: tagsOf(group).slice(0, 1) };
+  await client.send(mix);
+  const { leader } = group;
+  const isFrozen = leader !== undefined && leader !== node;
+  if (isFrozen) {
+    const length = proxyTimeout(run) + between(random, 200, 600);
+    await Promise.all([keepPaused(run, [leader], length), client.send(mix)]);
+  }
+  client.connection.close();
+  return isFrozen;
+}
+
 /** A pipeline has reached the leader, which has yet to commit its writes, or to send their replies. */
 export const inWrite: Feature = {
   name: 'aim-at-write',
   chance: 0.6,
-  weight: 3,
+  weight: 2,
   fits: (draft) => hasSeveralNodes(draft) && journals.fits(draft),
   prepare: journals.prepare,
   check: journals.check,
@@ -54,6 +69,7 @@ export const inWrite: Feature = {
     );
     const isSpare = node.group === group && !node.leads && group.voters.length > 2;
     if (isSpare && random.chance(0.4)) return missEntries(run, random, group, node);
+    if (!node.leads && random.chance(0.2)) return freezeLeader(run, random, group, node);
     const client = new JournalClient(run, random, node);
     await client.connection.call('PING');
     // With slow disks, it is still not committed when a broken link is open again.
