@@ -4,7 +4,12 @@ import { Configurations } from '../../../../src/raft/configurations.ts';
 import { Raft } from '../../../../src/raft/raft.ts';
 import { RaftState } from '../../../../src/raft/state.ts';
 import { LogStore } from '../../../../src/replica/log-store.ts';
+import { Outcomes } from '../../../../src/replica/outcomes/outcomes.ts';
 import { ReadIndexes } from '../../../../src/replica/reads/read-indexes.ts';
+import { Caller } from '../../../../src/server/groups/cross-group/caller.ts';
+import { Fates } from '../../../../src/server/proxy/fates.ts';
+import { InDoubt } from '../../../../src/server/proxy/in-doubt.ts';
+import { ProxiedClient } from '../../../../src/server/proxy/proxied-client.ts';
 import { Ledger } from '../../../../src/slots/commit/ledger.ts';
 import { LockTable } from '../../../../src/slots/commit/lock-table.ts';
 import type { Outline } from '../outline.ts';
@@ -16,6 +21,7 @@ const BANK = {
   settings: { 'raft.standalone-port': '6400' },
 };
 const AIMED = { ...BANK, seed: 2, steps: ['aim-at-transaction', 'aim-at-transaction'] };
+const LINKS = { clients: ['journals'], steps: ['link-storm', 'link-storm'] };
 
 function caught(outline: Outline, text: string): Bug['caught'] {
   return [inScenario(outline, { hasProbes: true }), new RegExp(`^invariant: .*${text}`)];
@@ -67,6 +73,60 @@ export const INVARIANT_BUGS: Bugs = {
       { settings: { 'raft.quorum-reads': 'lease' } },
       'longer than any follower promises',
     ),
+  },
+  'no-promise': {
+    method: [RaftState, 'promiseFor', () => {}],
+    caught: caught(
+      { settings: { 'raft.quorum-reads': 'lease' }, steps: ['election-storm'] },
+      'during its promise',
+    ),
+  },
+  'fence-too-early': {
+    method: [InDoubt, 'fenced', (original, term) => original(term, 0)],
+    caught: caught(LINKS, 'takes a command for not run'),
+  },
+  'outcomes-forgotten-unconfirmed': {
+    method: [
+      Outcomes,
+      'begin',
+      (original, header, time, applied) =>
+        original({ ...header, acknowledged: applied }, time, applied),
+    ],
+    caught: caught({ ...BANK, ...LINKS }, 'has forgotten the outcome'),
+  },
+  'read-before-its-write': {
+    method: [Fates, 'applying', (original, sequence, time) => original(sequence + 3, time)],
+    caught: caught(LINKS, 'reads out of order'),
+  },
+  'no-deadline': {
+    method: [
+      ProxiedClient,
+      'receive',
+      (original, arrival, args) =>
+        original(
+          { ...arrival, head: { ...arrival.head, deadline: Number.MAX_SAFE_INTEGER } },
+          args,
+        ),
+    ],
+    caught: caught(
+      {
+        seed: 40,
+        groups: [2, 2],
+        clients: ['journals'],
+        steps: ['aim-at-write'],
+        settings: { ...BANK.settings, 'raft.proxy-response-timeout': '4000' },
+      },
+      'after its deadline',
+    ),
+  },
+  'commit-without-values': {
+    method: [
+      Caller,
+      'send',
+      (original, call, ...rest) =>
+        original(call.kind === 'commit' ? { ...call, changes: '' } : call, ...rest),
+    ],
+    caught: caught(BANK, 'with other values'),
   },
   'no-barrier': {
     method: [Raft, 'readIndex', () => 0],
