@@ -12,18 +12,19 @@ const table = wholeTable();
 function group() {
   const node = new Harness(table);
   node.call('MSET', 'a', '1', 'b', '2', 'c', '3');
-  /** Runs a part with these commands, and returns its status. */
-  const part = (head, lines: string[], terms = {}) => {
+  /** Runs a part with these commands, and returns its answer, which begins with its status. */
+  const run = (head, lines: string[], terms = {}) => {
     const steps = lines
       .map((line) => line.split(' '))
       .flatMap((words) => ['0', `${words.length}`, ...words]);
     const name = head.call === 'read' ? PART_READ : PART_WRITE;
-    return node.call(name, encodeHead({ id: '', ...head }, terms), '', '0', ...steps)[0];
+    return node.call(name, encodeHead({ id: '', ...head }, terms), '', '0', ...steps);
   };
+  const part = (...args) => run(...args)[0];
   const read = (since, ...lines) => part({ call: 'read', isShared: true, since }, lines);
   // From its first such read on, a group knows what has changed.
   read(0, 'get a');
-  return { node, part, read, since: node.keyspace.index };
+  return { node, run, part, read, since: node.keyspace.index };
 }
 
 for (const change of ['SET a 9', 'SET b 9', 'DEL b', 'APPEND c x', 'SET missing 1', 'FLUSHALL']) {
@@ -67,6 +68,23 @@ t.test('one failing check refuses the whole part', async (t) => {
   t.same([decide('exists x', 'exists a'), decide('exists x', 'llen a')], ['refused', 'refused']);
   t.equal(node.call('EXISTS', 'new'), 0);
   t.same([decide('exists x', 'exists y'), node.call('EXISTS', 'new')], ['ok', 1]);
+});
+
+t.test('the prepare of a batch has the replies that its commit will have', async (t) => {
+  const lines = [
+    'set a 5',
+    'set a 5 NX',
+    'set x 5 XX',
+    'set a 5 GET',
+    'mset a 5 b 6',
+    'msetnx a 5',
+  ];
+  for (const line of lines) {
+    const { node, run } = group();
+    node.keyspace.setSlots(stateWith({ ranges: [held('b', 0, 16_383)] }));
+    const [, , replies] = run({ call: 'prepare', id: '1:1:1', home: 'a', isBatch: true }, [line]);
+    t.same(replies, [group().node.call(...line.split(' '))], line);
+  }
 });
 
 /** The group has released the slot of `key`, and has yet to hear that the target has taken it. */
