@@ -145,6 +145,12 @@ export class ClientQueue {
     if (!command.isWrite && !publishes(command.pending.command)) this.reads.push(command);
   }
 
+  /** This node will not see the state just before this write, so it cannot run the earlier reads itself. */
+  forgetReadsBefore({ pending }: ProxiedCommand): void {
+    const { reads } = this;
+    while (reads.first !== undefined && reads.first.pending.order < pending.order) reads.shift();
+  }
+
   settle(command: ProxiedCommand): void {
     assert(command.isSent && this.sent > 0, 'a command is settled once per attempt');
     this.destination?.settled?.(command);

@@ -67,7 +67,5 @@ export class Fates implements OutcomeListener {
 /** A snapshot may have brought this write. The reads before it would see it now, so they cannot run here. */
 function noteFate(write: ProxiedCommand, fate: ProxiedCommand['fate']): void {
   write.fate = fate;
-  const { reads } = write.queue;
-  while (reads.first !== undefined && reads.first.pending.order < write.pending.order)
-    reads.shift();
+  write.queue.forgetReadsBefore(write);
 }

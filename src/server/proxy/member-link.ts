@@ -104,6 +104,7 @@ export class MemberLink extends Link {
     const needsEntry =
       pending.command.kind !== 'read' || pending.isPatient || session.mode.proxies === 'all';
     command.isTraced = command.isWrite && needsEntry && levels.required > FIRST_LEVEL;
+    if (command.isWrite && needsEntry && !command.isTraced) queue.forgetReadsBefore(command);
     const { incarnation } = outcomes;
     const waited = pending.waitedUntil(sentAt);
     const deadline = connection.leaderTime(sentAt) + settings.raftProxyResponseTimeout;
@@ -176,7 +177,11 @@ export class MemberLink extends Link {
       // The entry may be truncated: reads must not wait for the log to reach its index again.
       session.lastWrite = applied;
       for (const read of session.replies.movableReads()) {
-        if (read.sent === null) continue;
+        if (read.sent === null) {
+          // It can neither follow the write behind it, nor wait here while that may be applied.
+          if (read.order < write.order) session.finish(read, NOT_COMMITTED);
+          continue;
+        }
         const command = new ProxiedCommand(read, read.sent, since);
         // Even a message has had no effect yet.
         command.isWrite = false;

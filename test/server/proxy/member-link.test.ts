@@ -46,6 +46,25 @@ t.test('only what gets an entry is traced, from level 2 on', async (t) => {
   t.ok(isTraced('xread block 0 streams s $'));
 });
 
+t.test('a read before a write that is not traced is no longer run on this node', async (t) => {
+  const readsAfter = (line, required) => {
+    const rig = new MemberRig();
+    rig.replica.levels.required = required;
+    rig.send('get a');
+    rig.send(line);
+    return rig.session.proxied.reads.length;
+  };
+  t.same(
+    [
+      readsAfter('incr a', 1),
+      readsAfter('incr a', 2),
+      readsAfter('publish c m', 2),
+      readsAfter('get b', 1),
+    ],
+    [0, 1, 1, 2],
+  );
+});
+
 t.test('a command follows earlier ones only over their connection and in their term', async (t) => {
   for (const change of [(rig) => rig.learn(4, 2), (rig) => rig.cut().pass(10).accept()]) {
     const rig = new MemberRig();
@@ -176,7 +195,7 @@ t.test('so does a former leader, and a client in doubt is not reported', async (
 });
 
 /** This node has lost the lead, with a proposal of term 4 at index 12, and these reads behind it. */
-function deposed(line: string, fields = {}, reads = []) {
+function deposed(line: string, fields = {}, reads = [], before = []) {
   const rig = new MemberRig();
   const { session } = rig;
   rig.send('get earlier');
@@ -188,11 +207,14 @@ function deposed(line: string, fields = {}, reads = []) {
     return Object.assign(pending, { sent: body, request: {} }, fields);
   };
   const at = { term: 4, index: 12, header: { sequence: 50 }, record: Buffer.alloc(0) };
+  const earlier = before.map((read) => pendingFor(read, { sent: null }));
   const write = pendingFor(line, { ...at, ...fields });
-  const movable = reads.map((read) => pendingFor(...read));
+  const movable = [...earlier, ...reads.map((read) => pendingFor(...read))];
+  const failed = [];
+  session.finish = (read, { text }) => failed.push(`${read.line}: ${text}`);
   Object.assign(session, { lastWrite: 12, replies: { movableReads: () => movable } });
   rig.link.takeOver([write], rig.replica);
-  return { rig, write };
+  return { rig, write, failed };
 }
 
 t.test(
@@ -217,6 +239,11 @@ t.test(
     t.same([rig.tick(999).taken(), rig.tick(1).taken()], [[], ['close 7']]);
   },
 );
+
+t.test('a read that cannot move fails if the proposal behind it may still run', async (t) => {
+  const { failed } = deposed('blpop q 0', {}, [['get b', { sent: null }]], ['llen q']);
+  t.same(failed, ['llen q: TIMEOUT not committed yet']);
+});
 
 t.test('only the log decides a proposal, and even one of a read counts as a write', async (t) => {
   const { rig } = deposed('get a');
