@@ -30,20 +30,20 @@ const SMALL: Readonly<Partial<Record<keyof Limits, readonly number[]>>> = {
   moveStepBytes: [50, 1000],
 };
 
-/** A limit is lowered in this share of the scenarios that have this fault. */
-const AIMED_AT: Readonly<Partial<Record<keyof Limits, readonly [string, number]>>> = {
+/** A limit is lowered in this share of the scenarios that have such a fault. */
+const AIMED_AT: Readonly<Partial<Record<keyof Limits, readonly [RegExp, number]>>> = {
   // Otherwise a move is one piece, and has no middle to aim at.
-  moveStepBytes: ['move-storm', 0.6],
+  moveStepBytes: [/^(move-storm|aim-at-move)$/, 0.6],
   // Otherwise a call's outcome is unknown only after an outage of many seconds.
-  outcomeBytes: ['link-storm', 0.5],
+  outcomeBytes: [/^link-storm$/, 0.5],
 };
 
 /** Half of the scenarios lower some limits. The room for replies matters only to a client with large ones. */
 export function drawLimits(random: Prng, features: readonly string[]): SmallLimits {
   const chance = pick(random, [0, 0, 0.25, 0.6]);
   const some = Object.entries(SMALL).filter(([name]) => {
-    const [fault, share] = AIMED_AT[name] ?? [];
-    return random.chance(features.includes(fault) ? share : chance);
+    const [faults, share] = AIMED_AT[name] ?? [];
+    return random.chance(features.some((one) => faults?.test(one)) ? share : chance);
   });
   const limits = Object.fromEntries(some.map(([name, values]) => [name, pick(random, values)]));
   if (!features.includes('cross-replies') || random.chance(0.15)) return limits;

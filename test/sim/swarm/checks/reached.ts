@@ -41,7 +41,7 @@ function after(prototype, name: string, see: (self, args, result) => void): () =
 
 /**
  * Records when the small limits of a scenario were reached. That can begin and end within one turn, so it
- * measures whenever a server is about to decide. It does not ask what the server has decided.
+ * measures whenever a server is about to decide. It does not rely on the server's own measure.
  */
 export class Reached {
   readonly #run: Run;
@@ -162,7 +162,10 @@ export class Reached {
         if (sum > room || replyBytes(reply) > room / 2) outgrownAt.set(node, this.#run.now);
       }),
       after(ProxyClient.prototype, 'decided', (proxy, [link, command, verdict]) => {
-        const node = verdict === 'unknown' && fleet.all.find((one) => one.server?.proxy === proxy);
+        // Another group tells of dropped outcomes over a new connection, and the own one in a snapshot.
+        const wasTold = link.origin === undefined ? command.fate === 'unknown' : link.isReady;
+        const isLost = verdict === 'unknown' && command.isWrite && wasTold;
+        const node = isLost && fleet.all.find((one) => one.server?.proxy === proxy);
         if (!node) return;
         const sentAt = this.#run.now - (node.machine.localTime - command.sentAt);
         if (outgrownAt.get(link.origin ?? node.replica?.self) >= sentAt - ACKNOWLEDGED_WITHIN)

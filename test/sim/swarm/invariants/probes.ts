@@ -7,7 +7,12 @@ import { type Keyspace, PROGRAMS_INDEX } from '../../../../src/keyspace/keyspace
 import type { KeyObserver } from '../../../../src/keyspace/observer.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import { isError } from '../../../../src/resp/reply.ts';
-import { HANDED_BACK, NOT_LEADING, NOT_RUN } from '../../../../src/server/proxy/protocol.ts';
+import {
+  HANDED_BACK,
+  NOT_LEADING,
+  NOT_RUN,
+  type ProxyCommandHead,
+} from '../../../../src/server/proxy/protocol.ts';
 import type { Server } from '../../../../src/server/server.ts';
 import { THIS_BUILD } from '../../builds.ts';
 import type { Group, Node } from '../fleet.ts';
@@ -16,7 +21,7 @@ import { Consensus } from './consensus.ts';
 import { entryAt } from './durable-log.ts';
 import { after, before } from './hooks.ts';
 import { Moves } from './moves.ts';
-import { Proxying, type Received } from './proxy.ts';
+import { Proxying } from './proxy.ts';
 import { type Arrival, arrivalOf, checkRead } from './reads.ts';
 import { type Change, isBackground, Transactions } from './transactions.ts';
 
@@ -28,7 +33,7 @@ export class Probes {
   readonly #moves: Moves;
   readonly #proxying: Proxying;
   /** For each client of another node, the commands that have arrived, by their numbers. */
-  readonly #received: WeakMap<object, Map<number, Received>> = new WeakMap();
+  readonly #received: WeakMap<object, Map<number, ProxyCommandHead>> = new WeakMap();
   readonly #groups: Map<Group, Consensus> = new Map();
   readonly #probed: WeakSet<Replica | Server> = new WeakSet();
   /** A server of an earlier release has run. It has no probes, so what the others do cannot be judged. */
@@ -97,15 +102,13 @@ export class Probes {
   #watchProposals(node: Node, replica: Replica, consensus: Consensus): void {
     const { appender, outcomes, raft } = replica;
     const proxying = this.#proxying;
-    proxying.opened(node.server.proxy.member, {
+    proxying.opened(node, node.server.proxy.member, {
       node: raft.self,
       incarnation: outcomes.incarnation,
     });
     after(appender, 'command', (_index, pending) => {
-      const received = this.#received
-        .get(pending.session?.transport)
-        ?.get(pending.header?.sequence);
-      proxying.appended(node, consensus, pending, received);
+      const head = this.#received.get(pending.session?.transport)?.get(pending.header?.sequence);
+      proxying.appended(node, consensus, pending, head);
     });
     let checked = 0;
     before(raft, 'takeEffects', () => {
@@ -121,14 +124,14 @@ export class Probes {
     const proxying = this.#proxying;
     const known = new WeakSet();
     after(groups.links, 'linkTo', (link) => {
-      if (!known.has(link)) proxying.opened(link, { node: link.origin, incarnation: 0 });
+      if (!known.has(link)) proxying.opened(node, link, { node: link.origin, incarnation: 0 });
       known.add(link);
     });
     before(server, 'newSession', (client) => {
       if (client.kind !== 'proxy') return;
-      const received = new Map<number, Received>();
+      const received = new Map<number, ProxyCommandHead>();
       this.#received.set(client, received);
-      before(client, 'receive', ({ head, user }) => received.set(head.request, { head, user }));
+      before(client, 'receive', ({ head }) => received.set(head.request, head));
     });
     before(proxy, 'decided', (link, command, verdict) =>
       proxying.decided(node, link, command, verdict),

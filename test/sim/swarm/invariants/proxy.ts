@@ -20,17 +20,13 @@ const DEADLINE_SLACK = 100;
 /** Milliseconds after its append from which a reply may be lost. Looking at all would double a run's cost. */
 const OVERDUE = 10;
 
-/** What a leader has got with a command. */
-export interface Received {
-  readonly head: ProxyCommandHead;
-  readonly user: string;
-}
-
 type Sender = Pick<Origin, 'node' | 'incarnation'>;
 
 /** The link over which a process sends to one group, and what has become of its writes, by sequence. */
 interface Source {
   link?: Link;
+  /** False once that process has ended. */
+  isRunning?: () => boolean;
   readonly node: number;
   readonly entries: Map<number, Appended>;
   /** The writes that it has taken for not run. */
@@ -57,24 +53,27 @@ export class Proxying {
     this.#run = run;
   }
 
-  opened(link: Link, sender: Sender): void {
+  opened(node: Node, link: Link, sender: Sender): void {
+    const { server } = node;
     const source = this.#sourceOf(sender);
     source.link = link;
+    source.isRunning = () => node.server === server;
     this.#byLink.set(link, source);
   }
 
-  /** A leader has appended a client's command, which it has got from another node if it is `received`. */
-  appended(node: Node, consensus: Consensus, pending: PendingReply, received?: Received): void {
+  /** A leader has appended a client's command, which has a `head` if it comes from another node. */
+  appended(node: Node, consensus: Consensus, pending: PendingReply, head?: ProxyCommandHead): void {
     const { header, index, term } = pending;
-    if (received !== undefined) this.#checkTerms(node, pending, received);
     if (header === null || header.node === 0) return;
     const [source, { sequence }] = [this.#sourceOf(header), header];
     const entry = { index, term, source, sequence, consensus, at: this.#run.now };
+    if (head !== undefined)
+      this.#checkTerms(node, pending, head, source.link?.unanswered.get(sequence));
     if (source.entries.has(sequence)) this.#fail(node, 'appends a second entry for', pending);
     if (source.withdrawn.has(sequence) && mayCommit(entry))
       this.#fail(node, 'appends a command that its node has taken for not run:', pending);
     source.entries.set(sequence, entry);
-    if (received !== undefined) this.#unanswered.add(entry);
+    if (head !== undefined) this.#unanswered.add(entry);
   }
 
   /** A node settles a command without its reply. A leader's refusal counts as `resend`. */
@@ -111,31 +110,42 @@ export class Proxying {
   }
 
   /** Any member may have to tell a node what has become of its writes, or else that it no longer knows. */
-  checkOutcomes(node: Node, consensus: Consensus, { applied, outcomes }: Replica): void {
+  checkOutcomes(node: Node, consensus: Consensus, replica: Replica): void {
     for (const entry of this.#unanswered) {
       const { source, sequence, index, at } = entry;
       if (at > this.#run.now - OVERDUE) return;
       const command = source.link?.unanswered.get(sequence);
       // A blocking command gets its outcome from a later entry.
-      if (command?.fate !== 'unseen' || command.pending.isPatient) this.#unanswered.delete(entry);
-      else if (entry.consensus === consensus && index <= applied && consensus.isCommitted(entry)) {
-        const kept = outcomes.of(source.node);
-        if (kept === undefined || kept.droppedUpTo >= index) continue;
-        const isOfSource = this.#sourceOf(kept) === source;
-        if (isOfSource && !kept.outcomes.some(([, one]) => one === sequence))
+      const isOpen = command?.fate === 'unseen' && !command.pending.isPatient && source.isRunning();
+      if (!isOpen) this.#unanswered.delete(entry);
+      else if (entry.consensus === consensus && index <= replica.applied)
+        if (consensus.isCommitted(entry) && !this.#accountsFor(replica, entry))
           this.#fail(node, `has forgotten the outcome of entry ${index}:`, command.pending);
-      }
     }
   }
 
+  /** A node of another group takes a missing history for dropped, but a member takes it for empty. */
+  #accountsFor({ outcomes, raft }: Replica, { source, sequence, index }: Appended): boolean {
+    const kept = outcomes.of(source.node);
+    if (kept === undefined || this.#sourceOf(kept) !== source)
+      return !raft.committedConfiguration.members.some(({ id }) => id === source.node);
+    return kept.droppedUpTo >= index || kept.outcomes.some(([, one]) => one === sequence);
+  }
+
   /** A leader appends a command only as it was sent: for this term, this user, and before its deadline. */
-  #checkTerms(node: Node, pending: PendingReply, { head, user }: Received): void {
+  #checkTerms(
+    node: Node,
+    pending: PendingReply,
+    head: ProxyCommandHead,
+    sent?: ProxiedCommand,
+  ): void {
     const late = node.machine.localTime - head.deadline;
     if (late > DEADLINE_SLACK)
       this.#fail(node, `appends a command ${late.toFixed(0)} ms after its deadline:`, pending);
     if (pending.term !== head.term)
       this.#fail(node, `appends a command of term ${head.term} in term ${pending.term}:`, pending);
-    if (pending.db !== head.db || (user !== '' && pending.user !== user))
+    const { db, user } = sent?.pending ?? pending;
+    if (pending.db !== db || (user !== '' && pending.user !== user))
       this.#fail(node, 'appends a command for another user or database:', pending);
   }
 

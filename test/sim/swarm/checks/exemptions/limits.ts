@@ -4,7 +4,7 @@ import { blockingTime } from '../../clients/commands.ts';
 import { SCRIPTS, WRITE_SECOND } from '../../clients/family-scripts.ts';
 import { asksFormerHolder, isNearlyFull } from '../needs.ts';
 import { LATE, type Trial } from '../trial.ts';
-import { DISCONNECTED, type Exemption, UNSERVED } from './exemption.ts';
+import { DISCONNECTED, type Exemption } from './exemption.ts';
 
 const LOCKED = /^TRYAGAIN a slot is locked/;
 
@@ -43,7 +43,7 @@ export const AT_LIMITS: readonly Exemption[] = [
     name: 'dropped outcomes',
     reason:
       'A group keeps only so many replies for a node that has lost its connection (docs/clients.md).',
-    errors: UNSERVED,
+    errors: /^(TIMEOUT|TRYAGAIN|NOTLEADER|NO-REPLY (connection closed|ECONNRESET))/,
     applies: (trial) => trial.run.reached.outcomeBytes(trial),
   },
   {

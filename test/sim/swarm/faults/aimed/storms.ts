@@ -1,6 +1,6 @@
 /**
- * Many brief faults in a row, each with pipelines under way. None waits for a timeout, so a storm tries a
- * dozen interleavings for the cost of one ordinary fault.
+ * Many brief faults in a row, each with pipelines under way. Few wait for a timeout, so a storm tries many
+ * interleavings for the cost of one ordinary fault.
  */
 import type { Prng } from '../../../../../src/base/prng.ts';
 import { JournalClient, journals } from '../../clients/journals.ts';
