@@ -4,6 +4,7 @@ import { interruption } from '../../../src/replica/outcomes/interruption.ts';
 import { ErrorReply } from '../../../src/resp/reply.ts';
 import { ANSWERED_LATE, NOT_RUN } from '../../../src/server/proxy/protocol.ts';
 import { REPLY_FROM_ELSEWHERE } from '../../../src/server/session/reply-state.ts';
+import { proxied } from './commands.ts';
 import { ProxyRig } from './proxy-rig.ts';
 
 const BY_SLOT = { isBySlot: true };
@@ -64,7 +65,7 @@ t.test('each command is counted by how it ends', async (t) => {
 
 t.test("a deposed leader's proposals count as sent, and the log tells their fate", async (t) => {
   const { proxy, leader } = new ProxyRig();
-  const command = { isTraced: true, fate: 'unseen' };
+  const command = proxied({}, 'SET a 1', { isTraced: true });
   leader.takeOver = () => leader.unanswered.set(1, command);
   proxy.takeOver([]);
   proxy.fates.ended(1, 'OK');
