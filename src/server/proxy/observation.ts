@@ -7,7 +7,8 @@ import { clientCommands, decodeCommand } from '../observe/carried.ts';
 import type { Observer } from '../observe/observer.ts';
 import type { Tracking } from '../pubsub/tracking.ts';
 import type { Clients } from '../session/clients.ts';
-import { NO_LOOP, TRACK } from '../session/observation.ts';
+import { HIDES_OUTAGES, NO_LOOP, TRACK } from '../session/observation.ts';
+import type { Session } from '../session/session.ts';
 import type { ProxiedCommand } from './client-queue.ts';
 import { unpackEvent } from './events.ts';
 import type { LeaderConnection } from './leader-connection.ts';
@@ -46,7 +47,7 @@ export class ProxyObservation {
 
   /** The command is about to be sent over this connection. */
   announce(connection: LeaderConnection, proxied: ProxiedCommand): void {
-    const { observation } = proxied.pending;
+    const observation = proxied.pending.observation | outageFlag(proxied.pending.session);
     const isTracked = (observation & TRACK) !== 0;
     if (this.#host.node.level === FIRST_LEVEL) {
       if (isTracked) this.#trackHere(proxied);
@@ -121,4 +122,9 @@ export class ProxyObservation {
 
 function tell({ link, observation, slowFrom }: LeaderConnection): void {
   link.send([frameHead(FRAME_PROXY_OBSERVE, packNumbers([observation, slowFrom]), 0)]);
+}
+
+/** Asks a leader to hand a command back in an outage. A call counts like the command of its client. */
+export function outageFlag({ hidesOutages, holdsLocks }: Session): number {
+  return hidesOutages && !holdsLocks ? HIDES_OUTAGES : 0;
 }

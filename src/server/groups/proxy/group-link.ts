@@ -40,16 +40,9 @@ import {
 } from '../../proxy/client-queue.ts';
 import { judge } from '../../proxy/in-doubt.ts';
 import { Link } from '../../proxy/link.ts';
-import { NEVER_SLOW, slowThreshold } from '../../proxy/observation.ts';
+import { NEVER_SLOW, outageFlag, slowThreshold } from '../../proxy/observation.ts';
 import { commandNumbers, NOT_LEADING, unpackReplyHead } from '../../proxy/protocol.ts';
-import {
-  HIDES_OUTAGES,
-  MEASURE,
-  MONITOR,
-  NO_LOOP,
-  NO_TOUCH,
-  TRACK,
-} from '../../session/observation.ts';
+import { MEASURE, MONITOR, NO_LOOP, NO_TOUCH, TRACK } from '../../session/observation.ts';
 import type { Calls } from '../calls/calls.ts';
 import type { GroupsHost } from '../host.ts';
 import { FRAME_OUTCOME, FRAME_READY, FRAME_SETTLED } from './frames.ts';
@@ -162,8 +155,7 @@ export class GroupLink extends Link {
       this.#user = user;
       this.#writer.add(frameHead(FRAME_PROXY_USER, Buffer.from(user, 'latin1'), 0));
     }
-    const { hidesOutages, holdsLocks } = pending.session;
-    this.#observe(observation | (hidesOutages && !holdsLocks ? HIDES_OUTAGES : 0));
+    this.#observe(observation | outageFlag(pending.session));
     const request = ++this.#sequence;
     const deadline = Math.max(
       0,
