@@ -1,6 +1,6 @@
 import { assert } from '../../../base/assert.ts';
 import { Queue } from '../../../base/queue.ts';
-import { ErrorReply, type Reply } from '../../../resp/reply.ts';
+import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { NOT_SENT } from '../../errors.ts';
 import type { OwnSession } from '../../session/own-session.ts';
 import type { Done } from '../host.ts';
@@ -115,8 +115,21 @@ export class Pipeline {
     this.#advance();
   }
 
+  /**
+   * A later write has run, or may have. An error can come from the leader alone, without an entry that raises
+   * the fence. It is then too late to repeat the writes that were refused.
+   */
+  #failOvertaken({ returned }: Chain): void {
+    if (returned[0]?.refusal?.reason !== 'error') return;
+    for (const job of returned.splice(0)) {
+      const error = job.refusal?.replies.find(isError) ?? NOT_SENT;
+      job.done(job.replyOf({ kind: 'failed', error }));
+    }
+  }
+
   #answered(chain: Chain, job: Job, answer: GroupAnswer): void {
     const { status, reason, replies } = answer;
+    if (status === 'ok' || status === 'unknown') this.#failOvertaken(chain);
     if (status === 'ok' && reason !== 'oversized') {
       this.#window = Math.min(MAX_WINDOW, this.#window + 1);
       const all = job.plan.replies(new Map([[chain.group, replies]]));

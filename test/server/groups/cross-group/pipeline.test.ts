@@ -1,4 +1,5 @@
 import t from 'tap';
+import { ErrorReply } from '../../../../src/resp/reply.ts';
 import { Pipeline } from '../../../../src/server/groups/cross-group/pipeline.ts';
 
 /** A client that has pipelined writes with these names to one group, as a chain. */
@@ -24,14 +25,16 @@ function chainOf(...names: string[]) {
         return this.refusal === null;
       },
       plan: { home: 'a', parts: new Map([['a', name]]), replies: (byGroup) => byGroup.get('a') },
-      replyOf: ({ replies }) => replies[0],
+      replyOf: ({ replies, error }) => error?.text ?? replies[0],
       done: (reply) => events.push(`reply ${reply}`),
     });
   }
   events.length = 0;
   /** Answers the oldest calls with these statuses, and returns what has followed from that. */
   return (...statuses: string[]): string[] => {
-    for (const status of statuses) answering.shift()({ status, replies: [status] });
+    const refusal = { status: 'refused', reason: 'error', replies: [new ErrorReply('TRYAGAIN')] };
+    for (const status of statuses)
+      answering.shift()(status === 'refused' ? refusal : { status, replies: [status] });
     return events.splice(0);
   };
 }
@@ -46,3 +49,13 @@ t.test('one that has not run goes on alone, before those that it has stopped', a
   t.same(answer('fenced'), ['reply y alone', 'send z']);
   t.same(answer('ok'), ['reply ok']);
 });
+
+t.test(
+  'one that the leader has refused is repeated only if no later one may have run',
+  async (t) => {
+    t.same(chainOf('x', 'y')('refused', 'fenced'), ['reply x alone', 'send y']);
+    for (const later of ['ok', 'unknown'])
+      t.same(chainOf('x', 'y')('refused', later), ['reply TRYAGAIN', `reply ${later}`]);
+    t.same(chainOf('x', 'y')('busy', 'unknown'), ['reply unknown', 'reply x alone']);
+  },
+);
