@@ -141,7 +141,7 @@ export class Import {
   /** After {@link check}, and only once. */
   *pieces(): Generator<RoutedPiece, void> {
     yield* this.#recordPieces();
-    yield* catalogPieces(this.#catalog, this.#setup.routing);
+    yield* catalogPieces(this.#catalog, this.#setup.routing, this.#setup.level);
   }
 
   #recordPieces(): Generator<RoutedPiece, void> {
@@ -192,7 +192,7 @@ export class Import {
     }
     this.#catalog = reader.catalog;
     this.#finishCatalog();
-    yield* catalogPieces(this.#catalog, routing);
+    yield* catalogPieces(this.#catalog, routing, this.#setup.level);
     return true;
   }
 

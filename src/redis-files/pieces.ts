@@ -1,3 +1,4 @@
+import { type FeatureLevel, FIFTH_LEVEL, FOURTH_LEVEL } from '../base/feature-level.ts';
 import { PIECE_INDEX, PIECE_PART, type Piece, WHOLE } from '../commands/load/piece.ts';
 import { COMPLETE } from '../commands/search/replication/from-source.ts';
 import { Allowance } from '../keyspace/rdb/malformed.ts';
@@ -98,12 +99,17 @@ export function* piecesOf(
   for (const builder of builders) if (!builder.isEmpty) yield builder.take(reader.version);
 }
 
-/** Every group gets all search indexes. */
+/**
+ * A group that defines search indexes gets them all. From level 5 on so do the others if the file is complete,
+ * since they may have some that it lacks.
+ */
 export function* catalogPieces(
   { items, isComplete }: FileCatalog,
   { groups, definer }: Routing,
+  level: FeatureLevel = FOURTH_LEVEL,
 ): Generator<RoutedPiece, void> {
   const writer = new Writer(MAX_HELD_BYTES);
+  const isForAll = definer === undefined || (isComplete && level >= FIFTH_LEVEL);
   const records = isComplete ? [[COMPLETE, ''], ...items] : [...items];
   for (const record of records) {
     writer.byte(PIECE_INDEX);
@@ -111,7 +117,7 @@ export function* catalogPieces(
     if (writer.size < PIECE_BYTES && record !== records.at(-1)) continue;
     const bytes = writer.take();
     for (let group = 0; group < groups; group++)
-      if (group === (definer ?? group)) yield { group, version: RDB_VERSION_7_0, bytes };
+      if (isForAll || group === definer) yield { group, version: RDB_VERSION_7_0, bytes };
   }
 }
 

@@ -1,6 +1,7 @@
 import { unreachable } from '../../base/assert.ts';
 import { FIFTH_LEVEL, FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
@@ -9,7 +10,12 @@ import type { Coverage } from '../feed/local-replicas.ts';
 import { entryExclusion } from '../load/exclusions.ts';
 import { dropLoaded, dropReplaced, loadPiece, makeWay } from '../load/load-entry.ts';
 import { loadState, setLoadState } from '../load/state.ts';
-import { adoptCopiedIndexes, installStagedIndexes } from '../search/replication/from-source.ts';
+import {
+  adoptCopiedIndexes,
+  dropUnstagedIndexes,
+  hasStagedAllIndexes,
+  installStagedIndexes,
+} from '../search/replication/from-source.ts';
 import { forgetSkipped, type SkipChange, type Skips, storeSkipChanges } from './skipped.ts';
 import { readSourceItems, runSourceItems, runWhole, type SourceItem } from './source-stream.ts';
 import {
@@ -157,6 +163,13 @@ function ownsFunctions({ keyspace }: RunContext, head: string | undefined): bool
   return level >= FIFTH_LEVEL && slots.servesAll;
 }
 
+function endIndexLoad(keyspace: Keyspace, head: string | undefined): void {
+  const hasOtherHead = head !== undefined && head !== keyspace.slots?.state.self;
+  if (keyspace.level >= FIFTH_LEVEL && hasOtherHead && hasStagedAllIndexes(keyspace))
+    dropUnstagedIndexes(keyspace);
+  else installStagedIndexes(keyspace, true);
+}
+
 function dropCopy(context: RunContext, head: string | undefined): void {
   if (ownsFunctions(context, head)) makeWay(context, false);
   else {
@@ -260,7 +273,7 @@ function step(
       if (load?.id !== LOAD_ID || load.next !== operation.pieces) return null;
       if (keyspace.replaced.areKept && ownsFunctions(context, head)) dropReplaced(context);
       keyspace.replaced.drop();
-      installStagedIndexes(keyspace, true);
+      endIndexLoad(keyspace, head);
       setLoadState(keyspace, null);
       return { position: operation.position, former: undefined };
     case 'stream':

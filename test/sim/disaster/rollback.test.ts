@@ -208,3 +208,25 @@ t.test("a server that starts on a copy of its primary's folder follows it", asyn
   sites.source.pass(3000);
   t.equal(sites.connect(sites.standby).call('GET', 'own'), '1', 'and be its source');
 });
+
+t.test(
+  'a new copy deletes an index that only the other group of the standby still knows',
+  async (t) => {
+    const sites = following([1], [1, 1]);
+    const create = (name) => ['FT.CREATE', name, 'PREFIX', '1', name, 'SCHEMA', 'name', 'TAG'];
+    sites.write(create('kept'));
+    sites.compared();
+    const rollBack = snapshotOf(sites.standby.groups[0]);
+    sites.write(create('dropped'));
+    sites.compared();
+    rollBack();
+    sites.write(['FT.DROPINDEX', 'dropped']);
+    sites.source.pass(1500);
+    t.equal(sites.follow(), 'OK');
+    // The groups compare their definitions every five seconds.
+    sites.source.pass(12_000);
+    t.same(...sites.compared());
+    for (const group of [0, 1])
+      t.same(sites.connect(sites.standby, group).call('FT._LIST'), ['kept']);
+  },
+);

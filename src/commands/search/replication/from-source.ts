@@ -9,7 +9,7 @@ import { replying } from '../../../search/errors.ts';
 import { keepText, storedText } from '../../acl/stored-users.ts';
 import { type DataCommand, dataCommand } from '../../command.ts';
 import { sharedLevel } from '../../definitions/older-groups.ts';
-import { namesWith } from '../../definitions/stamps.ts';
+import { asDeletion, namesWith, setStamp, stampOf } from '../../definitions/stamps.ts';
 import {
   CHANGE_STEPS,
   catalogItems,
@@ -17,6 +17,7 @@ import {
   INDEX,
   isSearchItem,
   namesOf,
+  putSearchItem,
 } from '../catalog.ts';
 import {
   applyChange,
@@ -126,6 +127,10 @@ export function dropStagedIndexes(keyspace: Keyspace): void {
   take(keyspace, STAGED);
 }
 
+export function hasStagedAllIndexes({ programs }: Keyspace): boolean {
+  return programs.has(STAGED + COMPLETE);
+}
+
 /** A load ends. If it `replaces` the dataset with a complete file, no other definition stays. */
 export function installStagedIndexes(keyspace: Keyspace, replaces: boolean): void {
   const staged = take(keyspace, STAGED);
@@ -135,4 +140,17 @@ export function installStagedIndexes(keyspace: Keyspace, replaces: boolean): voi
     if (!staged.has(item)) put(keyspace, item, undefined, false);
   for (const [item, text] of staged)
     put(keyspace, item, loaded(item, text), keyspace.isFollowing && !isComplete);
+}
+
+/**
+ * The same load ends in a group that is not the head. The head installs the file's definitions, but cannot
+ * delete one that it has not heard of. Each goes under its own stamp, which any newer version of it beats.
+ */
+export function dropUnstagedIndexes(keyspace: Keyspace): void {
+  const staged = take(keyspace, STAGED);
+  for (const item of catalogItems(keyspace).filter((one) => !staged.has(one))) {
+    putSearchItem(keyspace, item, undefined);
+    const stamp = stampOf(keyspace, item);
+    if (stamp !== '') setStamp(keyspace, item, asDeletion(stamp));
+  }
 }
