@@ -46,6 +46,17 @@ for (const holder of [0, 1]) {
   );
 }
 
+t.test('a follower without a leader waits for one before it calls a slot unserved', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 1 }), OPTIONS);
+  const follower = assignedDuringLag(s, 0);
+  const { network } = s.simulation;
+  const others = s.groups[0].nodes.filter((node) => node !== follower);
+  for (const { machine } of others) network.cut(machine.name, follower.machine.name);
+  s.groups[0].until('no leader', () => follower.server.node.replica.leader === 0);
+  s.simulation.after(300, () => network.healAll());
+  t.equal(s.call(follower, 'INCR', 'f'), 1);
+});
+
 t.test('the first move causes no error, even with raft.election-hold 0', async (t) => {
   const s = new ShardedCluster(new Simulation({ seed: 1 }), [
     ...OPTIONS,

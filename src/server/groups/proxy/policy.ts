@@ -79,6 +79,10 @@ export class ForwardingPolicy implements SlotRouting {
     return replica?.isLeader === false && replica.leader !== NO_NODE ? replica : null;
   }
 
+  get #lacksLeader(): boolean {
+    return this.#host.node.replica?.leader === NO_NODE;
+  }
+
   /** The coordinator has its own flushes. */
   #isForAllGroups({ slot, session, command }: PendingReply): boolean {
     if (slot !== NO_SLOT || !session.isStandalone) return false;
@@ -149,7 +153,7 @@ export class ForwardingPolicy implements SlotRouting {
     self: string,
   ): Destination | ErrorReply | null {
     const replica = this.#followed;
-    if (replica === null) return NOT_SERVED;
+    if (replica === null) return this.#lacksLeader ? null : NOT_SERVED;
     if (refusedAt === null) return this.#ownLeader(pending.session, self);
     replica.awaitCommits();
     return replica.applied < refusedAt ? null : NOT_SERVED;
@@ -160,7 +164,10 @@ export class ForwardingPolicy implements SlotRouting {
     if (waited > HINT_DELAY) this.#parts.hints.refresh();
     if (waited < groupHoldTime(this.#host.settings)) return null;
     const group = named ?? this.#store.routes?.destination(slot);
-    const why = this.#parts.links.failureOf(group ?? '') ?? 'it is being moved';
+    const isUnknown = group === undefined && this.#lacksLeader;
+    const why = isUnknown
+      ? 'this node has no leader to ask'
+      : (this.#parts.links.failureOf(group ?? '') ?? 'it is being moved');
     const what = named === undefined ? `Hash slot ${slot}` : `Group ${named}`;
     return new ErrorReply(`CLUSTERDOWN ${what} is not available: ${why}`);
   }
