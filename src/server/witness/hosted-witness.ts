@@ -1,9 +1,11 @@
+import { addressText } from '../../base/address.ts';
 import { FIRST_LEVEL, requireSupported } from '../../base/feature-level.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import type { HostPort } from '../../commands/local.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { ReplicaEvents } from '../../replica/replica-setup.ts';
+import type { Timer } from '../../world/world.ts';
 import { Join } from '../node/join.ts';
 import type { Identity } from '../node/member-files.ts';
 import { Node } from '../node/node.ts';
@@ -40,6 +42,8 @@ export class HostedWitness {
   #state: 'empty' | 'busy' | 'up' | 'failed' | 'closed' = 'empty';
   #isJoining = false;
   #hasJoined = false;
+  /** Set while its start is put off. Its files are open meanwhile. */
+  #delayed: Timer | null = null;
 
   constructor(setup: HostedSetup) {
     this.#setup = setup;
@@ -103,7 +107,7 @@ export class HostedWitness {
   /** Takes over the files of an earlier process. */
   open(): void {
     this.#state = 'busy';
-    this.#node.open((error) => {
+    const opened = (error: Error | null): void => {
       if (this.#state === 'closed') {
         this.#node.stop(() => {});
         return;
@@ -111,6 +115,37 @@ export class HostedWitness {
       this.#state = this.#node.member === null ? 'empty' : 'up';
       if (error !== null) this.#fail(error.message);
       else if (this.#state === 'empty') this.discard('its log is gone');
+    };
+    this.#node.open(opened, ({ id, members }, start) => {
+      this.#awaitOriginal(
+        members.find((member) => member.id === id),
+        start,
+      );
+    });
+  }
+
+  /**
+   * A server that is a member has made sure that its files are no copy. One in no cluster has not, so a witness
+   * at a new address gives its original the time to reach the members, which then refuse this one.
+   */
+  #awaitOriginal(recorded: HostPort | undefined, start: () => void): void {
+    const { server } = this.#setup;
+    const hasMoved =
+      recorded !== undefined && addressText(recorded) !== addressText(server.address());
+    if (!hasMoved || server.node.member !== null || this.#state === 'closed') {
+      start();
+      return;
+    }
+    const delay = server.settings.raftAddressChangeDelay;
+    server.notice(
+      this.#named(
+        `it was at ${addressText(recorded)}. In case its files are a copy, it starts in ${delay} ms ` +
+          '(raft.address-change-delay)',
+      ),
+    );
+    this.#delayed = server.world.timers.after(delay, () => {
+      this.#delayed = null;
+      start();
     });
   }
 
@@ -245,7 +280,8 @@ export class HostedWitness {
 
   /** The server stops. */
   close(done: () => void): void {
-    const { node } = this;
+    const node = this.#delayed === null ? this.node : this.#node;
+    this.#delayed?.cancel();
     this.#state = 'closed';
     if (node === undefined) done();
     else node.stop(done);

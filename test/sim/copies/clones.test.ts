@@ -1,4 +1,5 @@
 import t from 'tap';
+import { witnessesOf } from '../../../src/raft/configuration.ts';
 import { addressOf, ShardedCluster, sharded } from '../groups/sharded-cluster.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { clone, statusAt } from './cloning.ts';
@@ -199,6 +200,44 @@ t.test('unless it has the vote of a witness', async (t) => {
   copy.boot();
   s.pass(200);
   t.match(s.call(copy, 'GET', 'k'), REFUSED);
+});
+
+/** A group of two, whose witness is on a server in no cluster. That server is down, and has a copy. */
+function copiedWitnessHost() {
+  const s = new ShardedCluster(new Simulation({ seed: 16 }));
+  const [host] = s.start(1).nodes;
+  const group = s.start(2);
+  group.form('d'.repeat(32));
+  s.pass(100);
+  s.must(host, 'RAFT.NODE', 'HOST', 'd'.repeat(32), addressOf(group.node(0)));
+  s.pass(2000);
+  const [copy] = clone(s, [host]);
+  host.crash('kill');
+  copy.boot();
+  const witnessHost = () =>
+    witnessesOf(group.leader().server.node.replica.raft.configuration)[0].host;
+  return { s, host, copy, witnessHost };
+}
+
+t.test('a witness on the copy of an empty server does not replace one that returns', async (t) => {
+  const { s, host, witnessHost } = copiedWitnessHost();
+  s.pass(2000);
+  host.restart();
+  for (let i = 0; i < 10; i++) {
+    t.equal(witnessHost(), host.address.host);
+    s.pass(1000);
+  }
+});
+
+t.test('it has moved if its original stays down, and its server can stop meanwhile', async (t) => {
+  const { s, copy, witnessHost } = copiedWitnessHost();
+  s.pass(1000);
+  s.client(copy).send(['SHUTDOWN'], () => {});
+  s.pass(1000);
+  t.equal(copy.exitCode, 0);
+  copy.restart();
+  s.pass(7000);
+  t.equal(witnessHost(), copy.address.host);
 });
 
 t.test('a copy does not take the link of a member whose removal is not committed', async (t) => {
