@@ -150,3 +150,6 @@ function disasterBetween(had: Coverage, offered: Coverage): string | null {
 export function holdsArray(payload: Buffer): boolean {
   return payload[0] === RDB_ARRAY && versionOf(payload) === RDB_VERSION_8_8;
 }
+
+/** The server reads this bound from `LIMITS.outcomeBytes`. */
+export const MAX_OUTCOME_BYTES: number = 16 * 1024 * 1024;
