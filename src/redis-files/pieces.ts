@@ -100,8 +100,8 @@ export function* piecesOf(
 }
 
 /**
- * A group that defines search indexes gets them all. From level 5 on so do the others if the file is complete,
- * since they may have some that it lacks.
+ * A group that defines search indexes gets them all. From level 5 on so do the others if the file is
+ * complete, since they may have some that it lacks.
  */
 export function* catalogPieces(
   { items, isComplete }: FileCatalog,

@@ -125,8 +125,8 @@ export class HostedWitness {
   }
 
   /**
-   * A server that is a member has made sure that its files are no copy. One in no cluster has not, so a witness
-   * at a new address gives its original the time to reach the members, which then refuse this one.
+   * A server that is a member has made sure that its files are no copy. One in no cluster has not, so a
+   * witness at a new address gives its original the time to reach the members, which then refuse this one.
    */
   #awaitOriginal(recorded: HostPort | undefined, start: () => void): void {
     const { server } = this.#setup;
