@@ -47,9 +47,10 @@ t.test('only what gets an entry is traced, from level 2 on', async (t) => {
 });
 
 t.test('a read before a write that is not traced is no longer run on this node', async (t) => {
-  const readsAfter = (line, required) => {
+  const readsAfter = (line, required, proxies = 'none') => {
     const rig = new MemberRig();
     rig.replica.levels.required = required;
+    rig.session.mode.proxies = proxies;
     rig.send('get a');
     rig.send(line);
     return rig.session.proxied.reads.length;
@@ -59,7 +60,7 @@ t.test('a read before a write that is not traced is no longer run on this node',
       readsAfter('incr a', 1),
       readsAfter('incr a', 2),
       readsAfter('publish c m', 2),
-      readsAfter('get b', 1),
+      readsAfter('get b', 1, 'all'),
     ],
     [0, 1, 1, 2],
   );
