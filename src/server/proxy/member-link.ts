@@ -178,7 +178,7 @@ export class MemberLink extends Link {
       session.lastWrite = applied;
       for (const read of session.replies.movableReads()) {
         if (read.sent === null) {
-          // It can neither follow the write behind it, nor wait here while that may be applied.
+          // This read cannot be proxied. If it waited here, it could see the write that follows it.
           if (read.order < write.order) session.finish(read, NOT_COMMITTED);
           continue;
         }

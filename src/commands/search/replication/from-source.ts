@@ -143,8 +143,8 @@ export function installStagedIndexes(keyspace: Keyspace, replaces: boolean): voi
 }
 
 /**
- * The same load ends in a group that is not the head. The head installs the file's definitions, but cannot
- * delete one that it has not heard of. Each goes under its own stamp, which any newer version of it beats.
+ * Deletes the definitions that a complete file lacks, in a group of a standby that is not its head. The head
+ * may not know of them. Each deletion keeps the stamp of its definition, so that a newer version wins.
  */
 export function dropUnstagedIndexes(keyspace: Keyspace): void {
   const staged = take(keyspace, STAGED);
