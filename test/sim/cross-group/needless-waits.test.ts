@@ -43,7 +43,8 @@ t.test('a transaction that is repeated takes its locks behind those that wait', 
   t.ok(s.simulation.now - start < 6 * LAG, `it took ${s.simulation.now - start} ms`);
 });
 
-t.test('a proxied write waits for a lock when its own node becomes the leader', async (t) => {
+/** Both followers proxy a command for a locked slot, and their leader dies. Returns the two replies. */
+function repliesAfterElection(words: string[]): string[] {
   const { s, connect, ledger, until } = threeGroups(1, [3, 1, 1], ['--raft.follower-proxy', 'yes']);
   const old = s.leader(0);
   const followers = s.groups[0].nodes.filter((node) => node !== old);
@@ -53,11 +54,18 @@ t.test('a proxied write waits for a lock when its own node becomes the leader', 
   connect(s.leader(1)).send('MSET', 'b', 1, 'c', 1);
   until(() => ledger(0).locks.size > 0);
   s.leader(1).machine.pause(2500);
-  for (const client of clients) client.send('INCR', 'b');
+  for (const client of clients) client.send(...words);
   s.pass(10);
   old.crash('kill');
-  t.match(
-    clients.map((client) => String(client.next())),
-    [/^\d$/, /^\d$/],
-  );
+  return clients.map((client) => String(client.next()));
+}
+
+t.test('a proxied write waits for a lock when its own node becomes the leader', async (t) => {
+  t.match(repliesAfterElection(['INCR', 'b']), [/^\d$/, /^\d$/]);
+});
+
+t.test('so does a script that declares no keys, and a flush', async (t) => {
+  const script = "return redis.call('INCR', ARGV[1])";
+  t.match(repliesAfterElection(['EVAL', script, '0', 'b']), [/^\d$/, /^\d$/]);
+  t.same(repliesAfterElection(['FLUSHALL']), ['OK', 'OK']);
 });

@@ -232,10 +232,9 @@ export class LockQueue {
     };
   }
 
-  #requestOf(replica: Replica, arriving: Arriving): Request {
-    const { slot, isRead } = arriving;
+  #requestOf(replica: Replica, { command, args, slot, isRead }: Arriving): Request {
     const named = slot < 0 ? [] : [slot];
-    const slots = this.#mayUseAnySlot(replica, arriving) ? 'all' : named;
+    const slots = this.mayUseAnySlot(replica, command, args, slot) ? 'all' : named;
     return {
       slots,
       isShared: isRead,
@@ -316,7 +315,12 @@ export class LockQueue {
    * The start of an import, or a new source for a standby. On the main port also a flush, or a script that
    * may use undeclared keys.
    */
-  #mayUseAnySlot({ keyspace }: Replica, { command, args, slot }: Arriving): boolean {
+  mayUseAnySlot(
+    { keyspace }: Replica,
+    command: Arriving['command'],
+    args: Args,
+    slot: number,
+  ): boolean {
     if (command.name === FOLLOW_ENTRY) return keyspace.isFollowing;
     if (command.kind === 'local' || isPlain(command)) return false;
     if (command.name === LOAD_STEP) return args.is(1, 'BEGIN');

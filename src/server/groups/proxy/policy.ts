@@ -25,13 +25,17 @@ const HINT_DELAY = 500;
 
 export const GROUP_GONE: ErrorReply = new ErrorReply('CLUSTERDOWN The group has left the cluster');
 
+type AnyCommand = PendingReply['command'];
 type PolicyHost = Pick<GroupsHost, 'node' | 'table' | 'settings' | 'proxy' | 'now'>;
 
 interface PolicyParts {
   readonly store: SlotStore;
   readonly links: GroupLinks;
   readonly hints: RouteHints;
-  readonly locks: { concerns(replica: Replica, command: PendingReply['command']): boolean };
+  readonly locks: {
+    concerns(replica: Replica, command: AnyCommand): boolean;
+    mayUseAnySlot(replica: Replica, command: AnyCommand, args: Args, slot: number): boolean;
+  };
   /** Runs the commands that are not confined to one slot. */
   readonly coordinator: Destination & {
     serves(session: Session, command: Command): boolean;
@@ -103,16 +107,19 @@ export class ForwardingPolicy implements SlotRouting {
     if (pending.slot === NO_SLOT || wasRefused || pending.rulesVersion !== view?.rulesVersion)
       this.#findSlot(pending, body, view);
     if (pending.slot === SEVERAL_SLOTS) return this.#isCoordinated(pending, body);
+    if (this.#mayMeetLock(pending, body)) return true;
     if (pending.slot === NO_SLOT) return this.#isForAllGroups(pending);
-    return (
-      wasRefused || this.proxiesSlot(pending.session, pending.slot) || this.#mayMeetLock(pending)
-    );
+    return wasRefused || this.proxiesSlot(pending.session, pending.slot);
   }
 
   /** A command that a new leader runs in place cannot wait for a lock. One that it sends to itself can. */
-  #mayMeetLock({ command }: PendingReply): boolean {
+  #mayMeetLock({ command, session, slot }: PendingReply, body: Buffer): boolean {
     const { replica } = this.#host.node;
-    return replica?.isLeader === true && this.#parts.locks.concerns(replica, command);
+    const { locks } = this.#parts;
+    if (replica?.isLeader !== true || !locks.concerns(replica, command)) return false;
+    if (slot !== NO_SLOT) return true;
+    const isOfClient = session.transport.kind === 'socket';
+    return isOfClient && locks.mayUseAnySlot(replica, command, decodeCommand(body), slot);
   }
 
   destinationOf(command: ProxiedCommand): Destination | ErrorReply | null {
@@ -159,11 +166,13 @@ export class ForwardingPolicy implements SlotRouting {
     return replica.applied < refusedAt ? null : NOT_SERVED;
   }
 
-  timeoutOf({ waitsSince, group: named, pending: { slot } }: ProxiedCommand): ErrorReply | null {
+  timeoutOf({ waitsSince, group: given, pending: { slot } }: ProxiedCommand): ErrorReply | null {
     const waited = this.#host.now() - waitsSince;
     if (waited > HINT_DELAY) this.#parts.hints.refresh();
     if (waited < groupHoldTime(this.#host.settings)) return null;
-    const group = named ?? this.#store.routes?.destination(slot);
+    const { routes } = this.#store;
+    const named = given ?? (slot === NO_SLOT ? routes?.state.self : undefined);
+    const group = named ?? routes?.destination(slot);
     const isUnknown = group === undefined && this.#lacksLeader;
     const why = isUnknown
       ? 'this node has no leader to ask'

@@ -1,7 +1,7 @@
 import { DISK_LOW, SNAPSHOTS_FAIL } from '../../../../../src/replica/space/verdict.ts';
 import { THIS_BUILD } from '../../../builds.ts';
 import { blockingTime } from '../../clients/commands.ts';
-import { INCREMENT_UNDECLARED, SCRIPTS, WRITE_SECOND } from '../../clients/family-scripts.ts';
+import { SCRIPTS, WRITE_SECOND } from '../../clients/family-scripts.ts';
 import { asksFormerHolder, isNearlyFull } from '../needs.ts';
 import { LATE, type Trial } from '../trial.ts';
 import { DISCONNECTED, type Exemption } from './exemption.ts';
@@ -120,13 +120,5 @@ export const AT_LIMITS: readonly Exemption[] = [
     errors: LOCKED,
     applies: ({ isStandalone, words }) =>
       !isStandalone && [...SCRIPTS, WRITE_SECOND].includes(words[1]),
-  },
-  {
-    name: 'keyless script at a new leader',
-    reason:
-      'It usually waits for all locks, but not if its own node has just been elected (docs/one-keyspace.md).',
-    errors: LOCKED,
-    applies: ({ isStandalone, words, node, lacksOwnLeader }) =>
-      !isStandalone && words[1] === INCREMENT_UNDECLARED && node.leads && lacksOwnLeader,
   },
 ];
