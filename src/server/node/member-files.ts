@@ -337,6 +337,7 @@ export class NodeFiles {
       removeLog(files, this.path);
       damaged.removeLogs();
       damaged.removeFloor();
+      this.markers.unmark('copied');
     } catch (cause) {
       done(cause instanceof Error ? cause : new Error(String(cause)));
       return;

@@ -55,7 +55,10 @@ interface PeerDoorHost extends Shared {
   readonly admin: { readonly bootstrap: { readonly guard: FoundingGuard } };
   readonly copies: CopyGuard;
   readonly proxyLinks: { open(socket: Socket, from: NodeId): Upgraded };
-  readonly witnesses: { nodeOf(clusterId: string): Node | undefined };
+  readonly witnesses: {
+    nodeOf(clusterId: string): Node | undefined;
+    copyGuardOf(clusterId: string, id: number): CopyGuard | undefined;
+  };
   readonly status: { accept(socket: Socket, isForThisNode: boolean): Upgraded };
   connectionOf(session: Session): Connection | undefined;
   /** The connection belongs to a peer from now on. */
@@ -85,7 +88,9 @@ export class PeerDoor {
   #challenge(session: Session, text: string): Reply {
     const hello = readHello(text);
     if (isError(hello)) return session.authenticated ? hello : NOAUTH;
-    const finding = hello.inquiry && this.#server.copies.answer(hello, hello.inquiry);
+    const { witnesses, copies } = this.#server;
+    const guard = witnesses.copyGuardOf(hello.clusterId, hello.to) ?? copies;
+    const finding = hello.inquiry && guard.answer(hello, hello.inquiry);
     if (finding) return finding;
     const node = this.#nodeFor(hello);
     if (node === undefined) return NOT_HOSTED;

@@ -1,16 +1,16 @@
-import { addressText } from '../../base/address.ts';
 import { FIRST_LEVEL, requireSupported } from '../../base/feature-level.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import type { HostPort } from '../../commands/local.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { ReplicaEvents } from '../../replica/replica-setup.ts';
-import type { Timer } from '../../world/world.ts';
+import type { CopyGuard } from '../node/copies/copy-guard.ts';
 import { Join } from '../node/join.ts';
 import type { Identity } from '../node/member-files.ts';
-import { Node } from '../node/node.ts';
+import { Node, type StoredMember } from '../node/node.ts';
 import { peerSetup } from '../node/peer-setup.ts';
 import type { Shared } from '../node/shared.ts';
+import { type CopyCheck, copyCheckOf } from './copy-check.ts';
 
 export interface WitnessHost extends Shared, Omit<ReplicaEvents, 'statistics'> {
   readonly table: CommandTable;
@@ -38,16 +38,17 @@ type Done = (failure: string | null) => void;
 export class HostedWitness {
   readonly #setup: HostedSetup;
   #node: Node;
+  #copyCheck: CopyCheck;
   /** `failed`: its files cannot be used. They stay until the cluster has replaced this witness. */
   #state: 'empty' | 'busy' | 'up' | 'failed' | 'closed' = 'empty';
   #isJoining = false;
   #hasJoined = false;
-  /** Set while its start is put off. Its files are open meanwhile. */
-  #delayed: Timer | null = null;
+  /** Its files are open, but it does not run, because they are or may be a copy. */
+  #isHeldBack = false;
 
   constructor(setup: HostedSetup) {
     this.#setup = setup;
-    this.#node = this.#newNode();
+    [this.#node, this.#copyCheck] = this.#newNode();
   }
 
   get clusterId(): string {
@@ -57,6 +58,10 @@ export class HostedWitness {
   /** Undefined unless it runs. */
   get node(): Node | undefined {
     return this.#state === 'up' ? this.#node : undefined;
+  }
+
+  get copies(): CopyGuard {
+    return this.#copyCheck.guard;
   }
 
   /** As INFO shows it. */
@@ -74,7 +79,7 @@ export class HostedWitness {
     return !this.#hasJoined && this.node?.member?.isUnheard === true;
   }
 
-  #newNode(): Node {
+  #newNode(): [Node, CopyCheck] {
     const { server, filename } = this.#setup;
     const own = {
       raftWitness: true,
@@ -97,7 +102,17 @@ export class HostedWitness {
     };
     const address = (): HostPort => server.address();
     const started = (): void => {};
-    return new Node({ world, settings, table, logger, address, events: server, hosted, started });
+    const node = new Node({
+      world,
+      settings,
+      table,
+      logger,
+      address,
+      events: server,
+      hosted,
+      started,
+    });
+    return [node, copyCheckOf(server, node, hosted)];
   }
 
   #named(text: string): string {
@@ -116,43 +131,28 @@ export class HostedWitness {
       if (error !== null) this.#fail(error.message);
       else if (this.#state === 'empty') this.discard('its log is gone');
     };
-    this.#node.open(opened, ({ id, members }, start) => {
-      this.#awaitOriginal(
-        members.find((member) => member.id === id),
-        start,
-      );
-    });
+    this.#node.open(opened, (stored, start) => this.#admit(stored, start));
   }
 
-  /**
-   * A server that is a member has made sure that its files are no copy. One in no cluster has not, so a
-   * witness at a new address gives its original the time to reach the members, which then refuse this one.
-   */
-  #awaitOriginal(recorded: HostPort | undefined, start: () => void): void {
-    const { server } = this.#setup;
-    const hasMoved =
-      recorded !== undefined && addressText(recorded) !== addressText(server.address());
-    if (!hasMoved || server.node.member !== null || this.#state === 'closed') {
+  /** A server that is a member has made sure that its files are no copy. For any other, the witness must. */
+  #admit(stored: StoredMember, start: () => void): void {
+    const isChecked = this.#setup.server.node.member !== null && !this.#node.markers.has('copied');
+    if (isChecked || this.#state === 'closed') {
       start();
       return;
     }
-    const delay = server.settings.raftAddressChangeDelay;
-    server.notice(
-      this.#named(
-        `it was at ${addressText(recorded)}. In case its files are a copy, it starts in ${delay} ms ` +
-          '(raft.address-change-delay)',
-      ),
-    );
-    this.#delayed = server.world.timers.after(delay, () => {
-      this.#delayed = null;
-      start();
+    this.#isHeldBack = true;
+    this.copies.check(stored, (mayStart) => {
+      this.#isHeldBack = !mayStart;
+      if (mayStart) start();
+      else this.#state = 'failed';
     });
   }
 
   #reopen(why: string): void {
     this.#setup.server.warning(this.#named(why));
     this.#halt(() => {
-      this.#node = this.#newNode();
+      [this.#node, this.#copyCheck] = this.#newNode();
       this.open();
     });
   }
@@ -166,14 +166,22 @@ export class HostedWitness {
 
   /** Stops the node, if it runs. Does not call back once the server stops. */
   #halt(done: () => void): void {
-    const isUp = this.#state === 'up';
+    const isOpen = this.#release();
     this.#state = 'busy';
     const halted = (): void => {
       if (this.#state !== 'closed') done();
     };
-    if (isUp) this.#node.stop(halted);
+    if (isOpen) this.#node.stop(halted);
     this.#setup.server.peerDoor.closeLinksTo(this.#node);
-    if (!isUp) halted();
+    if (!isOpen) halted();
+  }
+
+  /** Ends the search for an original. Returns whether the node has open files, and so must be stopped. */
+  #release(): boolean {
+    const isOpen = this.#state === 'up' || this.#isHeldBack;
+    this.#isHeldBack = false;
+    this.#copyCheck.end();
+    return isOpen;
   }
 
   /** Stops it, and deletes its files: they are as large as a dataset, and nobody needs them. */
@@ -207,7 +215,7 @@ export class HostedWitness {
       this.#node.destroy((error) => {
         if (this.#state === 'closed') return;
         this.#state = error === null ? 'empty' : 'failed';
-        if (error === null) this.#node = this.#newNode();
+        if (error === null) [this.#node, this.#copyCheck] = this.#newNode();
         else this.#setup.server.warning(this.#named(`cannot delete its files: ${error.message}`));
         done(error?.message ?? null);
       }),
@@ -280,10 +288,9 @@ export class HostedWitness {
 
   /** The server stops. */
   close(done: () => void): void {
-    const node = this.#delayed === null ? this.node : this.#node;
-    this.#delayed?.cancel();
+    const isOpen = this.#release();
     this.#state = 'closed';
-    if (node === undefined) done();
-    else node.stop(done);
+    if (isOpen) this.#node.stop(done);
+    else done();
   }
 }

@@ -5,6 +5,7 @@ import { ErrorReply } from '../../resp/reply.ts';
 import { ONE_DATA_MEMBER } from '../../status/health.ts';
 import type { Groups } from '../groups/groups.ts';
 import type { Fields } from '../local/info-sections.ts';
+import type { CopyGuard } from '../node/copies/copy-guard.ts';
 import type { Node } from '../node/node.ts';
 import type { HostedWitness, WitnessHost } from './hosted-witness.ts';
 import { Hosting } from './hosting.ts';
@@ -52,6 +53,13 @@ export class Witnesses {
   /** The hosted witness of a cluster, if it runs. */
   nodeOf(clusterId: string): Node | undefined {
     return this.hosted.get(clusterId)?.node;
+  }
+
+  /** The copy guard of a hosted witness with these ids, also if the witness does not run yet. */
+  copyGuardOf(clusterId: string, id: number): CopyGuard | undefined {
+    const witness = this.hosted.get(clusterId);
+    const own = witness?.node?.member?.self ?? witness?.copies.checkedId;
+    return own === id ? witness?.copies : undefined;
   }
 
   #warnIfFragile(replica: Replica): void {

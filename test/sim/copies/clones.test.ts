@@ -216,7 +216,9 @@ function copiedWitnessHost() {
   copy.boot();
   const witnessHost = () =>
     witnessesOf(group.leader().server.node.replica.raft.configuration)[0].host;
-  return { s, host, copy, witnessHost };
+  const stateOfCopy = () =>
+    /raft_hosted_witness0:.*state=(\w+)/.exec(String(s.call(copy, 'INFO', 'raft')))?.[1];
+  return { s, group, host, copy, witnessHost, stateOfCopy };
 }
 
 t.test('a witness on the copy of an empty server does not replace one that returns', async (t) => {
@@ -227,6 +229,27 @@ t.test('a witness on the copy of an empty server does not replace one that retur
     t.equal(witnessHost(), host.address.host);
     s.pass(1000);
   }
+});
+
+t.test('it stays refused when its original has died, until it joins again', async (t) => {
+  const { s, group, host, copy, witnessHost, stateOfCopy } = copiedWitnessHost();
+  host.restart();
+  s.pass(5000);
+  t.equal(stateOfCopy(), 'failed');
+  t.match(await statusAt(s, group.leader()), /two claimants/);
+  host.crash('kill');
+  copy.crash('kill');
+  copy.restart();
+  s.pass(10_000);
+  t.same([stateOfCopy(), witnessHost()], ['failed', host.address.host]);
+  const { id } = witnessesOf(group.leader().server.node.replica.raft.configuration)[0];
+  s.must(group.leader(), 'RAFT.NODE', 'REMOVE', `${id}`);
+  s.must(copy, 'RAFT.NODE', 'HOST', 'd'.repeat(32), addressOf(group.node(0)));
+  s.pass(2000);
+  copy.crash('kill');
+  copy.restart();
+  s.pass(2000);
+  t.same([stateOfCopy(), witnessHost()], ['up', copy.address.host]);
 });
 
 t.test('it has moved if its original stays down, and its server can stop meanwhile', async (t) => {

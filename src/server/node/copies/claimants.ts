@@ -1,4 +1,5 @@
 import { addressText } from '../../../base/address.ts';
+import type { Logger } from '../../../base/logger.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import type { Alarm } from '../../../status/types.ts';
 import type { Shared } from '../shared.ts';
@@ -7,12 +8,16 @@ import type { Shared } from '../shared.ts';
 const MEMORY = 6000;
 const MAX_CLAIMANTS = 16;
 
+interface ClaimantsHost extends Pick<Shared, 'now'> {
+  readonly logger: Pick<Logger, 'warning'>;
+}
+
 /** The servers that this node has lately found to claim the identity of another, for its status. */
 export class Claimants {
-  readonly #host: Pick<Shared, 'now' | 'logger'>;
+  readonly #host: ClaimantsHost;
   readonly #byAddress: Map<string, { readonly text: string; readonly until: number }> = new Map();
 
-  constructor(host: Pick<Shared, 'now' | 'logger'>) {
+  constructor(host: ClaimantsHost) {
     this.#host = host;
   }
 

@@ -1,4 +1,6 @@
 import { addressText } from '../../../base/address.ts';
+import type { NodeId } from '../../../base/ids.ts';
+import type { Logger } from '../../../base/logger.ts';
 import { fanOut } from '../../../client/fan-out.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { findMember } from '../../../raft/configuration.ts';
@@ -10,7 +12,14 @@ import { peersOf } from '../bootstrap/reports.ts';
 import type { StoredMember } from '../node.ts';
 import type { Shared } from '../shared.ts';
 import { Claimants } from './claimants.ts';
-import { type Finding, findingReply, type Inquiry, inquire, isProven } from './inquiry.ts';
+import {
+  type Finding,
+  findingReply,
+  type Inquirer,
+  type Inquiry,
+  inquire,
+  isProven,
+} from './inquiry.ts';
 import { judge, knownAddresses, type Search } from './verdict.ts';
 
 /** Milliseconds between two rounds of inquiries: before the node starts, and afterwards. */
@@ -22,7 +31,8 @@ const STEPS: string =
   '--dir NEW-DIR --addr HOST:PORT for one data node of each group, start those on NEW-DIR and the others ' +
   'empty, and link several groups with balsa-admin cluster create';
 
-interface CopyGuardHost extends Shared {
+interface CopyGuardHost extends Inquirer, Pick<Shared, 'node' | 'events' | 'waiting' | 'now'> {
+  readonly logger: Pick<Logger, 'notice' | 'warning'>;
   readonly isStopping: boolean;
   reopen(why: string): void;
   unfit(why: string): void;
@@ -57,6 +67,11 @@ export class CopyGuard {
     return this.refusal === null
       ? this.claimants.alarms
       : [{ code: 'copied-files', text: this.#problem }];
+  }
+
+  /** The id in the files that were checked; undefined until then. */
+  get checkedId(): NodeId | undefined {
+    return this.#stored?.id;
   }
 
   /** Decides whether this server may run as the member whose files it has opened. */

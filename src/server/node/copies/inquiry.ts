@@ -11,7 +11,7 @@ import { connectPatience } from '../../../replica/links/peer-link.ts';
 import { type Reply, SimpleString } from '../../../resp/reply.ts';
 import { isSameProof, proofOf } from '../../../world/proof.ts';
 import type { StoredMember } from '../node.ts';
-import { peerSetup } from '../peer-setup.ts';
+import { type PeerHost, peerSetup } from '../peer-setup.ts';
 import type { Shared } from '../shared.ts';
 
 /** The field that makes a peer's hello an inquiry. */
@@ -36,8 +36,10 @@ export type Finding =
   | { readonly kind: 'twin' | 'busy' | 'self' | 'copy' | 'removed' | 'absent' }
   | { readonly kind: 'member'; readonly knownAt: HostPort };
 
+export type Inquirer = PeerHost & Pick<Shared, 'runId' | 'address'>;
+
 export function inquire(
-  host: Shared,
+  host: Inquirer,
   { clusterId, id, secret }: StoredMember,
   state: Inquiry['state'],
   to: HostPort,
