@@ -109,7 +109,7 @@ export class Groups implements LocalGroups {
 
   constructor(host: GroupsHost) {
     this.#host = host;
-    const store = new SlotStore(host);
+    const store = new SlotStore(host, (leader) => this.locks.appendedRules(leader));
     const waits = new Waits(host);
     const { sightings, book, originals, quarantine, calls } = directoryOf(host, store);
     const founding = new Founding(host, store, waits);

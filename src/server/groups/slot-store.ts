@@ -48,6 +48,7 @@ export const EXTERNAL: ErrorReply = new ErrorReply(
 /** Where this node's slot map is: in its group's replicated state, or in a file while it is a guest. */
 export class SlotStore {
   readonly #host: GroupsHost;
+  readonly #rulesAppended: (leader: Replica) => void;
   #guest: Guest | null = null;
   #guestView: SlotView | null = null;
   #hinted: { readonly base: SlotView | null; readonly view: SlotView } | null = null;
@@ -61,7 +62,9 @@ export class SlotStore {
   /** Answers to proposals, which wait until no entry is being applied. */
   #answers: (() => void)[] = [];
 
-  constructor(host: GroupsHost) {
+  /** `rulesAppended` is called when the last entry of the log changes the placement rules. */
+  constructor(host: GroupsHost, rulesAppended: (leader: Replica) => void) {
+    this.#rulesAppended = rulesAppended;
     this.#host = host;
     host.events.started.add(() => this.#load());
     host.events.turnEnded.add((replica) => this.#turnEnded(replica));
@@ -274,6 +277,7 @@ export class SlotStore {
       leader.turns.request();
     };
     leader.propose(new OwnProposal(slotEntry, entry, answer, before), slotEntryArgs(entry));
+    if (operation.kind === 'rules' || operation.kind === 'heard-rules') this.#rulesAppended(leader);
   }
 
   /** What `news` would make of this map here. */

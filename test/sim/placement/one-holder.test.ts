@@ -1,5 +1,6 @@
 /** Placement rules that change while one group has all slots. Key b is in slot 3300, key a in 15495. */
 import t from 'tap';
+import { encodeHead, OUTCOME, PART_WRITE } from '../../../src/commands/cross-group/format.ts';
 import { addressOf, ShardedCluster, sharded } from '../groups/sharded-cluster.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { admin, grow, last, PROXY, rule, sent } from './fixture.ts';
@@ -65,6 +66,56 @@ t.test('blocked clients go on, and a WATCH misses no change', async (t) => {
     s.must(s.leader(1), 'RPUSH', `q:${i}`, 'job');
     t.same(pop(), [`q:${i}`, 'job']);
   }
+});
+
+/** A coordinator with an old map prepares a write in the sole holder. The home group cannot be asked. */
+function withOldCoordinator(seed: number) {
+  const s = sharded(seed, [3], PROXY);
+  grow(s).machine.pause(5000);
+  const { own, node } = s.leader(0).server;
+  const head = {
+    call: 'prepare',
+    id: 'tx',
+    home: s.id(1),
+    isShared: false,
+    mayWait: true,
+    timeout: 1000,
+  };
+  return {
+    s,
+    ledger: node.replica.keyspace.crossGroup.ledger,
+    prepare: (key: string) =>
+      own.run([PART_WRITE, encodeHead(head, {}), '', '0', '0', '2', 'INCR', key], () => {}),
+    abort: () => own.run([OUTCOME, 'abort', 'tx'], () => {}),
+  };
+}
+
+t.test('no key leaves a locked slot by a new rule', async (t) => {
+  const { s, ledger, prepare, abort } = withOldCoordinator(4);
+  prepare('q:a');
+  s.pass(100);
+  t.match(rule(s, 'ADD PREFIX q: SLOT 7'), /TRYAGAIN a slot is locked/);
+  abort();
+  s.pass(100);
+  t.equal(ledger.hasLocks, false);
+  t.equal(rule(s, 'ADD PREFIX q: SLOT 7'), 'OK');
+});
+
+t.test('a write right behind a new rule meets the lock of its new slot', async (t) => {
+  const { s, ledger, prepare, abort } = withOldCoordinator(5);
+  const { own, node } = s.leader(0).server;
+  const { raft, keyspace } = node.replica;
+  const before = raft.last;
+  const added = sent(s, s.client(s.leader(0)), 'RAFT.SLOTS RULE ADD PREFIX q: SLOT 7');
+  while (raft.last === before) s.pass(0.05);
+  prepare('q:a');
+  own.run(['SET', 'q:b', '1'], () => {});
+  t.equal(added(), 'OK');
+  s.pass(100);
+  t.same([ledger.locks.get('tx').slots, keyspace.size], [[7], 0]);
+  abort();
+  s.pass(100);
+  t.equal(keyspace.size, 1);
 });
 
 t.test('a blocked command whose keys part ends on the main port', async (t) => {

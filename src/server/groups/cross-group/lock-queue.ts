@@ -268,6 +268,11 @@ export class LockQueue {
     if (this.#waiting.size > 0) this.#look(replica);
   }
 
+  /** New placement rules are the last entry of the log. Later commands wait, to be routed by those. */
+  appendedRules({ keyspace, raft }: Replica): void {
+    if (keyspace.slots !== null) this.#appended.add({ ...EVERYTHING, index: raft.last });
+  }
+
   /** Whether a lock on one of these slots is held or on its way, or an element waits to go back there. */
   locksAnyOf({ keyspace }: Replica, slots: readonly SlotRange[]): boolean {
     const isAppended = [...this.#appended.all(), ...this.#requeues.all()].some((claim) =>

@@ -1,5 +1,6 @@
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
 import {
   CHECK_RULES,
   cannotChangeRules,
@@ -21,6 +22,7 @@ import {
   type Rule,
   type Scope,
 } from '../../../slots/placement.ts';
+import { ALL_SLOTS } from '../../../slots/ranges.ts';
 import {
   changedRules,
   nextPlacement,
@@ -31,6 +33,7 @@ import {
 } from '../../../slots/rule-changes.ts';
 import { whenAllKnow } from '../../access/news.ts';
 import { NO_CLUSTER } from '../../errors.ts';
+import type { LockQueue } from '../cross-group/lock-queue.ts';
 import { ABORTED } from '../cross-group/result.ts';
 import type { Founding } from '../founding.ts';
 import type { Done, GroupsHost } from '../host.ts';
@@ -52,6 +55,7 @@ interface RuleParts {
   readonly store: SlotStore;
   readonly founding: Pick<Founding, 'isPending'>;
   readonly moves: Pick<Moves, 'isIdle'>;
+  readonly locks: Pick<LockQueue, 'locksAnyOf'>;
   readonly crossGroup: CrossGroup & {
     inAllGroups(check: readonly string[], write: readonly string[], done: Done): void;
   };
@@ -161,11 +165,12 @@ function confirmUnchanged(store: SlotStore, done: Done): void {
 
 function commit(
   { world, logger }: GroupsHost,
-  { store, crossGroup }: RuleParts,
+  parts: RuleParts,
   leader: Replica,
   { placement, carriesKeys, groups }: Change,
   done: Done,
 ): void {
+  const { store, crossGroup } = parts;
   const finish: Done = (reply) => {
     if (isError(reply)) {
       done(reply);
@@ -180,11 +185,21 @@ function commit(
   const isFirstZone = hasZones(placement) && !needsFourthLevel(store.lastView?.state.placement);
   const isAlone = store.isApart && leader.keyspace.level >= FOURTH_LEVEL;
   if (isFirstZone && groups === null && !isAlone) done(ZONES_NEED_LEVEL);
-  else if (store.view?.servesAll !== false)
-    store.change({ kind: 'rules', cluster: leader.clusterId, placement }, finish);
+  else if (store.view?.servesAll !== false) commitAlone(parts, leader, placement, finish);
   else if (store.isApart) done(cannotChangeRules('the groups are not linked. Use CLUSTER MEET'));
   else if (!carriesKeys) crossGroup.inAllGroups([CHECK_RULES, text], [SET_RULES, text], finish);
   else if (groups === null) done(ABORTED);
   else
     crossGroup.caller.run(carry(crossGroup, groups, placement, LIMITS.lentBytes), 'node', finish);
+}
+
+/** A group with all slots needs one entry. Keys must not enter or leave a locked slot by it. */
+function commitAlone(
+  { store, locks }: RuleParts,
+  leader: Replica,
+  placement: Placement,
+  done: Done,
+): void {
+  if (locks.locksAnyOf(leader, ALL_SLOTS)) done(SLOT_LOCKED);
+  else store.change({ kind: 'rules', cluster: leader.clusterId, placement }, done);
 }
