@@ -37,6 +37,25 @@ t.test('a subscriber of a new group hears what is published before it has the us
   ),
 );
 
+t.test('a founder that loses its first entries in a power cut founds its group again', (t) =>
+  story(t, { groups: [1] }, async (run, [old]) => {
+    const node = run.addNode();
+    node.boot();
+    await run.sleep(100);
+    await run.ask(node, 'CLUSTER', 'MEET', old.address.host, '6379');
+    const { value: name } = await run.ask(old, 'CLUSTER', 'MYID');
+    node.machine.disk.slowSyncs(50);
+    const founding = run.ask(node, 'CLUSTER', 'SETSLOT', '0', 'IMPORTING', name);
+    await run.tasks.until(() => node.replica?.isLeader === true, 1000, 1);
+    const { self } = node.replica;
+    node.crash('power');
+    await founding;
+    node.restart();
+    await run.sleep(2000);
+    t.match(node.replica, { self, isLeader: true, raft: { term: 1 } });
+  }),
+);
+
 for (const words of ['RAFT.LOAD STATUS', 'REPLICAOF 10.0.0.99 6379']) {
   t.test(`${words} waits until a new member knows the feature level`, (t) =>
     story(t, { groups: [1] }, async (run, [leader]) => {

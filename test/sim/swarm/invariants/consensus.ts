@@ -247,7 +247,11 @@ export class Consensus {
     const { replica } = member;
     const { raft, self } = replica;
     const { term } = raft;
-    if (this.#leaders.has(term)) this.#fail(member, `leads term ${term}, which has had a leader`);
+    const earlier = this.#leaders.get(term);
+    // A founder that died before its first entries were durable begins again (server/node/SPEC.md).
+    const foundsAgain = term === 1 && earlier?.self === self && this.#committed.length === 0;
+    if (earlier !== undefined && !foundsAgain)
+      this.#fail(member, `leads term ${term}, which has had a leader`);
     this.#leaders.set(term, replica);
     this.#newestTerm = Math.max(this.#newestTerm, term);
     member.changedVotersAt = 0;
