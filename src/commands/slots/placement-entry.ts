@@ -29,6 +29,11 @@ export const RULES_CHANGED: ErrorReply = new ErrorReply(
   'TRYAGAIN the placement rules or the slot map have changed meanwhile',
 );
 
+/** Whether a command is a step of a transaction that changes the placement rules. */
+export function isOfRuleChange({ name }: { readonly name: string }): boolean {
+  return name.startsWith('raft.rules-');
+}
+
 export function cannotChangeRules(why: string): ErrorReply {
   return new ErrorReply(`ERR cannot change the placement rules: ${why}`);
 }

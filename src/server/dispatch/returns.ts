@@ -1,4 +1,7 @@
+import { assert } from '../../base/assert.ts';
 import type { Logger } from '../../base/logger.ts';
+import type { CommandTable } from '../../commands/command-table.ts';
+import { slotOfKeys } from '../../commands/slots/slot-of.ts';
 import type { EntryHeader } from '../../replica/entry-header.ts';
 import { interruptedAt } from '../../replica/outcomes/interruption.ts';
 import { Args } from '../../resp/args.ts';
@@ -6,6 +9,7 @@ import { encodeCommand } from '../../resp/command-encoder.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
 import { ReplyWriter } from '../../resp/encoder.ts';
 import { EncodedReply, isError, type Reply } from '../../resp/reply.ts';
+import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { World } from '../../world/world.ts';
 import type { LockQueue } from '../groups/cross-group/lock-queue.ts';
 import type { ServerEvents } from '../node/events.ts';
@@ -23,6 +27,7 @@ export interface ReturnsHost extends Pick<Shared, 'own'> {
   readonly world: World;
   readonly logger: Logger;
   readonly node: Node;
+  readonly table: CommandTable;
   readonly events: ServerEvents;
   readonly groups: { readonly locks: Pick<LockQueue, 'admitRequeue'> };
 }
@@ -93,18 +98,28 @@ export class Returns {
    * find this entry before the fence: so it is appended before that node has a new link, or never.
    */
   #requeue(
-    { term, slot, session }: PendingReply,
+    { term, db, session }: PendingReply,
     header: EntryHeader,
     words: readonly string[],
   ): void {
     const { replica } = this.#host.node;
     if (replica === null) return;
-    this.#host.groups.locks.admitRequeue(replica, slot, () => {
+    const args = Args.of(words);
+    const command = this.#host.table.resolveInternal(args);
+    assert(!isError(command), 'a blocking command knows the one that undoes it');
+    // The group may have been sharded, or its placement rules changed, since the pop began to wait.
+    const currentSlot = (): number => {
+      const { slots } = replica.keyspace;
+      return slots === null ? NO_SLOT : slotOfKeys(command, args, slots, db);
+    };
+    this.#host.groups.locks.admitRequeue(replica, currentSlot, (slot) => {
       const { raft, appender } = replica;
+      if (slot === SEVERAL_SLOTS) return;
       if (!raft.acceptsProposals || raft.term !== term || session.remote?.isAbandoned !== true)
         return;
       header.isRequeue = true;
-      appender.own(Args.of(words), header);
+      header.slot = slot;
+      appender.own(args, header);
       replica.touch();
     });
   }

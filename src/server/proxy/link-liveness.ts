@@ -1,7 +1,7 @@
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { FRAME_PROXY_PING } from '../../replica/links/frame.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { Session } from '../session/session.ts';
+import type { PendingReply, Session } from '../session/session.ts';
 import type { ProxyLink, ProxyServerHost } from './proxied-client.ts';
 
 /** Milliseconds for which a sign of life is fresh. A busy node therefore needs no ping. */
@@ -64,8 +64,8 @@ export class LinkLiveness {
     return this.#withheld.size > 0;
   }
 
-  get withheldSlots(): number[] {
-    return [...this.#withheld].flatMap(({ unsent }) => unsent?.pending.slot ?? []);
+  get withheldPops(): PendingReply[] {
+    return [...this.#withheld].flatMap(({ unsent }) => unsent?.pending ?? []);
   }
 
   /** The link has ended. The last element goes back first, which restores the order of a list. */

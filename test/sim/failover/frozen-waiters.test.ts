@@ -1,7 +1,10 @@
 /** Workers wait at a node that freezes. */
 import t from 'tap';
 import { threeGroups } from '../cross-group/three-groups.ts';
-import { group } from '../standalone/plain-client.ts';
+import { ShardedCluster } from '../groups/sharded-cluster.ts';
+import { Simulation } from '../machine/sim-world.ts';
+import { grow, rule } from '../placement/fixture.ts';
+import { group, PlainClient, STANDALONE } from '../standalone/plain-client.ts';
 
 const JOBS = Array.from({ length: 10 }, (_, i) => `job${i}`);
 const list = { push: (job) => ['RPUSH', '{a}q', job], rest: ['LRANGE', '{a}q', 0, -1] };
@@ -130,4 +133,56 @@ t.test('jobs go back before their slot is moved', async (t) => {
   const s = pushAfterFreeze('a node of another group', QUEUES.BLPOP, 20, 60_000);
   t.equal(s.cluster.move(2, 1, '15495'), 'OK');
   t.same(s.rest(), JOBS);
+});
+
+t.test('jobs go back before a rule gives their key to another group', async (t) => {
+  const { s, follower, connect } = threeGroups(4);
+  const [frozen, producer] = [follower(), connect(s.leader(0))];
+  connect(frozen).send('BLPOP', 'b', 0);
+  s.pass(500);
+  frozen.machine.pause(60_000);
+  s.pass(20);
+  producer.call('RPUSH', 'b', 'job0');
+  t.match(rule(s, 'ADD PREFIX b SLOT 16000', 1), /1 of the keys in group/);
+  t.same(producer.call('LRANGE', 'b', 0, -1), ['job0']);
+});
+
+/** A job has been popped for a frozen worker, which has waited since before the group was sharded. */
+function poppedSinceBeforeSharding() {
+  const s = new ShardedCluster(new Simulation({ seed: 1 }), STANDALONE);
+  s.start(3).form();
+  s.pass(1000);
+  const leader = s.groups[0].leader();
+  const frozen = s.groups[0].nodes.find((node) => node !== leader);
+  const connect = (node) => new PlainClient(s.simulation, node);
+  connect(frozen).send('BLPOP', 'b', 0);
+  s.pass(500);
+  const other = grow(s);
+  s.move(0, 1, 15495);
+  s.settle();
+  const [producer, distant] = [connect(leader), connect(other)];
+  distant.call('MSET', 'a', 'x'.repeat(1000), 'x', 1);
+  frozen.machine.pause(60_000);
+  s.pass(20);
+  producer.call('RPUSH', 'b', 'job0');
+  const { ledger } = leader.server.node.replica.keyspace.crossGroup;
+  return { s, other, distant, ledger, rest: () => producer.call('LRANGE', 'b', 0, -1) };
+}
+
+t.test('a pop from before the first sharding goes back before its slot is moved', async (t) => {
+  const { s, rest } = poppedSinceBeforeSharding();
+  t.equal(s.move(0, 1, 3300), 'OK');
+  s.pass(4000);
+  t.same(rest(), ['job0']);
+});
+
+t.test('and not into a key that a transaction has borrowed', async (t) => {
+  const { s, other, distant, ledger, rest } = poppedSinceBeforeSharding();
+  const script = "redis.call('GET', KEYS[1]) return redis.call('RPUSH', KEYS[2], 'job1')";
+  distant.send('EVAL', script, 2, 'a', 'b');
+  s.groups[0].until('the lock', () => ledger.hasLocks);
+  other.machine.pause(900);
+  distant.next();
+  s.pass(4000);
+  t.same(rest(), ['job0', 'job1']);
 });

@@ -16,6 +16,7 @@ import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
 import { FOLLOW_ENTRY } from '../../../commands/follow/follow-entry.ts';
 import { isPartForSource } from '../../../commands/follow/source-parts.ts';
 import { LOAD_STEP } from '../../../commands/load/load-entry.ts';
+import { isOfRuleChange } from '../../../commands/slots/placement-entry.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
@@ -49,6 +50,7 @@ interface Request extends DistantClaim {
   readonly isRead: boolean;
   /** Its transaction may have locks in other groups. */
   readonly holdsLocks: boolean;
+  readonly changesRules?: boolean;
   /** It has its lock, and may only have to wait for this group's clock. */
   readonly fixed?: Timing;
   readonly mayWait: boolean;
@@ -69,11 +71,17 @@ interface Place {
   readonly order: number;
 }
 
+/** An element that goes back to its key. The slot can change while it waits, by a new placement rule. */
+interface Requeue extends Claim {
+  currentSlot(): number;
+  append(slot: number): void;
+}
+
 type LockWait = Wait & Pick<Waiter, 'place'>;
 type Refusal = { readonly kind: 'refuse'; readonly reply: Reply };
 type LockQueueHost = Pick<
   GroupsHost,
-  'table' | 'settings' | 'events' | 'waiting' | 'now' | 'isStopping' | 'world'
+  'table' | 'settings' | 'events' | 'waiting' | 'now' | 'isStopping' | 'world' | 'proxyLinks'
 >;
 
 const refuse = (reply: Reply): Refusal => ({ kind: 'refuse', reply });
@@ -96,7 +104,7 @@ export class LockQueue {
   /** Pieces of moves. Their sources send only a few at a time. */
   readonly #pieces: { readonly since: number; readonly append: () => void }[] = [];
   /** Elements that go back to their keys. There is at most one entry for each blocked client. */
-  #requeues: LockTable<Claim & { readonly append: () => void }> = new LockTable();
+  #requeues: LockTable<Requeue> = new LockTable();
   /** Locks whose outcome is appended. An entry behind it does not meet them. */
   #ending: WeakSet<Lock> = new WeakSet();
   readonly #lasts = (lock: Lock): boolean => !this.#ending.has(lock);
@@ -302,17 +310,18 @@ export class LockQueue {
   }
 
   /** An entry that puts an element back would be refused under a lock, so it goes first when that ends. */
-  admitRequeue(replica: Replica, slot: number, append: () => void): void {
-    this.#requeues.add({ slots: slot < 0 ? [] : [slot], isShared: false, append });
+  admitRequeue(replica: Replica, currentSlot: () => number, append: (slot: number) => void): void {
+    this.#requeues.add({ ...claimOn(currentSlot()), currentSlot, append });
     this.#appendRequeues(replica);
   }
 
   #appendRequeues({ keyspace }: Replica): void {
     for (const requeue of this.#requeues.all()) {
-      if (keyspace.crossGroup.ledger.conflict(requeue) ?? this.#appended.conflict(requeue))
-        continue;
+      const slot = requeue.currentSlot();
+      const claim = claimOn(slot);
+      if (keyspace.crossGroup.ledger.conflict(claim) ?? this.#appended.conflict(claim)) continue;
       this.#requeues.delete(requeue);
-      requeue.append();
+      requeue.append(slot);
     }
   }
 
@@ -346,6 +355,8 @@ export class LockQueue {
     if (this.#requeues.conflict(request) !== undefined) return true;
     if (request.takesLock && this.#slow.defers(request)) return true;
     if (request.slots === 'all' && this.#pieces.length > 0) return true;
+    // A popped element may yet go back to its key, which new rules could give to another group.
+    if (request.changesRules && this.#host.proxyLinks.withheldSlots.length > 0) return true;
     const isDraining = this.draining.length > 0 && touches(request, this.draining);
     // A command on one slot takes no lock, so it need not sit out a whole line of transactions.
     const goesFirst = (other: Waiter): boolean =>
@@ -426,6 +437,7 @@ function requestOfPart({ keyspace }: Replica, part: PartRequest, isRead: boolean
     isPart: true,
     isRead,
     holdsLocks: !isRead && !isChained,
+    changesRules: slots === 'all' && part.steps.some(({ command }) => isOfRuleChange(command)),
     mayWait,
     roundTrip,
   };
@@ -433,6 +445,10 @@ function requestOfPart({ keyspace }: Replica, part: PartRequest, isRead: boolean
   return timing?.isFixed === true
     ? { ...request, slots: [], fixed: timing, mayWait: true }
     : request;
+}
+
+function claimOn(slot: number): Claim {
+  return { slots: slot < 0 ? [] : [slot], isShared: false };
 }
 
 function isAhead(one: Place, other: Place): boolean {
