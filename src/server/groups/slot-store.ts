@@ -1,6 +1,7 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { NO_NODE } from '../../base/ids.ts';
 import { standingOf } from '../../commands/definitions/stamps.ts';
+import { RULES_CHANGED } from '../../commands/slots/placement-entry.ts';
 import {
   beforeNews,
   type SlotOperation,
@@ -59,6 +60,7 @@ export class SlotStore {
   #hasCaughtUp = false;
   /** This node has appended the first slot map. An entry behind it would run by other rules. */
   isSharding = false;
+  #unappliedRules = 0;
   /** Answers to proposals, which wait until no entry is being applied. */
   #answers: (() => void)[] = [];
 
@@ -255,6 +257,11 @@ export class SlotStore {
     remember(this.#host, null);
   }
 
+  /** Whether this node has appended placement rules, and has yet to apply them. */
+  get isChangingRules(): boolean {
+    return this.#unappliedRules > 0;
+  }
+
   /** Changes the slot map. `before` runs just before the entry is applied. */
   change(operation: SlotOperation, done: Done, keys: Buffer = NO_KEYS, before?: () => void): void {
     if (this.#host.node.state === 'uninitialized') {
@@ -265,19 +272,24 @@ export class SlotStore {
     let refusal =
       leader?.keyspace.level === FIRST_LEVEL ? OLD_LEVEL : (leader?.space.refusal ?? null);
     if (BOOKKEEPING.includes(operation.kind)) refusal = forBookkeeping(refusal);
+    // The first map has the applied rules, and would undo those that are on their way.
+    if (operation.kind === 'found' && this.isChangingRules) refusal ??= RULES_CHANGED;
     if (leader === null || refusal !== null) {
       done(refusal ?? LEADER_CHANGED);
       return;
     }
+    const changesRules = operation.kind === 'rules' || operation.kind === 'heard-rules';
+    if (changesRules) this.#unappliedRules++;
     const entry = { operation, keys };
     if (operation.kind === 'found') this.isSharding = true;
     const answer = (reply: Reply): void => {
       if (operation.kind === 'found') this.isSharding = false;
+      if (changesRules) this.#unappliedRules--;
       this.#answers.push(() => done(reply));
       leader.turns.request();
     };
     leader.propose(new OwnProposal(slotEntry, entry, answer, before), slotEntryArgs(entry));
-    if (operation.kind === 'rules' || operation.kind === 'heard-rules') this.#rulesAppended(leader);
+    if (changesRules) this.#rulesAppended(leader);
   }
 
   /** What `news` would make of this map here. */

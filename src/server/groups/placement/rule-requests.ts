@@ -200,6 +200,7 @@ function commitAlone(
   placement: Placement,
   done: Done,
 ): void {
-  if (locks.locksAnyOf(leader, ALL_SLOTS)) done(SLOT_LOCKED);
+  if (store.isChangingRules) done(RULES_CHANGED);
+  else if (locks.locksAnyOf(leader, ALL_SLOTS)) done(SLOT_LOCKED);
   else store.change({ kind: 'rules', cluster: leader.clusterId, placement }, done);
 }
