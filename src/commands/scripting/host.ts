@@ -12,7 +12,7 @@ import type {
   ScriptNode,
 } from '../command.ts';
 import { arityError, isAbove } from '../command-table.ts';
-import { LockedOut, scopeOf } from '../cross-group/scope.ts';
+import { LockedOut, SLOT_LOCKED, scopeOf } from '../cross-group/scope.ts';
 import { OOM } from '../errors.ts';
 import { reachesLockedKey, TRY_AGAIN } from '../external/open-slots.ts';
 import { missingTypeReason } from '../missing-types.ts';
@@ -235,6 +235,7 @@ export class CommandHost implements ScriptHost, ScriptSession {
     const journaled = journal?.bytes;
     const { bytes } = context.keyspace;
     const reply = runStep(context, step);
+    if (this.#hasMetLock(reply)) throw new LockedOut('a slot is locked');
     if (rules.correction !== undefined)
       budget.oweSteps(
         correctionFor(rules.correction, step, context.db, budget.spentSteps - before),
@@ -243,6 +244,12 @@ export class CommandHost implements ScriptHost, ScriptSession {
       budget.oweSteps(-inPlaceRefund(budget.spentSteps - before));
     if (journal?.bytes !== journaled) budget.oweSteps(UNDO_STEPS);
     return rules.publishes ? receiversOf(context, request as Message) : reply;
+  }
+
+  /** A flush or a search needs all slots. Its TRYAGAIN promises that the script has changed nothing. */
+  #hasMetLock(reply: Reply): boolean {
+    if (!isError(reply) || reply.text !== SLOT_LOCKED.text) return false;
+    return this.#mode === 'entry' && this.context.keyspace.level >= FIFTH_LEVEL;
   }
 
   #local(command: DataCommand | LocalCommand, args: Args): Reply {

@@ -118,6 +118,48 @@ t.test('a write right behind a new rule meets the lock of its new slot', async (
   t.equal(keyspace.size, 1);
 });
 
+t.test('a script that meets a lock in a flush or a search has had no effect', async (t) => {
+  const { s, prepare } = withOldCoordinator(6);
+  const client = s.client(s.leader(0));
+  last(s, client, 'FT.CREATE index SCHEMA title TEXT', 'SET b 0');
+  prepare('a');
+  s.pass(100);
+  for (const call of ["'FLUSHDB'", "'FT.SEARCH','index','*'"]) {
+    t.match(
+      last(s, client, `EVAL redis.call('INCR',KEYS[1])redis.call(${call}) 1 b`),
+      /^-TRYAGAIN/,
+    );
+    t.equal(last(s, client, 'GET b'), '0');
+  }
+});
+
+t.test('a second change that comes at once is told of the first', async (t) => {
+  const s = sharded(7, [3]);
+  const changes = ['p:', 'q:'].map((prefix) =>
+    sent(s, s.client(s.leader(0)), `RAFT.SLOTS RULE ADD PREFIX ${prefix}`),
+  );
+  t.match(changes.map((reply) => reply()).sort(), [/^-TRYAGAIN the placement rules/, 'OK']);
+});
+
+t.test('the first sharding keeps a rule that is not applied yet', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 3 }));
+  s.start(3).form();
+  s.pass(1000);
+  const leader = s.groups[0].leader();
+  const [empty] = s.start(1).nodes;
+  s.pass(100);
+  for (const node of s.groups[0].nodes) if (node !== leader) node.machine.pause(100);
+  const added = sent(s, s.client(leader), 'RAFT.SLOTS RULE ADD PREFIX q: SLOT 7');
+  s.pass(1);
+  const met = sent(
+    s,
+    s.client(empty),
+    `CLUSTER MEET ${leader.address.host} ${leader.address.port}`,
+  );
+  t.same([added(), met()], ['OK', 'OK']);
+  t.equal(s.call(leader, 'CLUSTER', 'KEYSLOT', 'q:a'), 7);
+});
+
 t.test('a blocked command whose keys part ends on the main port', async (t) => {
   const s = sharded(3, [1]);
   rule(s, 'ADD PREFIX q:');
