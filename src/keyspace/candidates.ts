@@ -1,4 +1,4 @@
-import type { LogIndex, UnixMs } from '../base/ids.ts';
+import { type LogIndex, maxIndex, type UnixMs } from '../base/ids.ts';
 import { type Accesses, idleSeconds } from './accesses.ts';
 import type { Expiry } from './expiry.ts';
 import { ACCESSED, WEIGHT } from './tables/entries.ts';
@@ -16,8 +16,10 @@ export class Candidates {
   readonly #table: KeyTable<Value>;
   readonly #expiry: Expiry;
   readonly #accesses: Accesses;
+  readonly #swappedAt: LogIndex;
 
-  constructor(table: KeyTable<Value>, expiry: Expiry, accesses: Accesses) {
+  constructor(table: KeyTable<Value>, expiry: Expiry, accesses: Accesses, swappedAt: LogIndex) {
+    this.#swappedAt = swappedAt;
     this.#table = table;
     this.#expiry = expiry;
     this.#accesses = accesses;
@@ -42,8 +44,9 @@ export class Candidates {
     return this.#table.entries.key(id);
   }
 
+  /** It also changes by SWAPDB, which can bring another key with the same name and last write. */
   version(id: number): LogIndex {
-    return this.#table.entries.version(id);
+    return maxIndex(this.#table.entries.version(id), this.#swappedAt);
   }
 
   /** About how much is free when the key is gone. */

@@ -139,7 +139,7 @@ export class Database extends ReadableDatabase {
   evict(key: string, version: LogIndex): boolean {
     if (this.state.isPinned(this.index, key)) return false;
     const id = this.#findLive(key);
-    if (id === -1 || this.entries.version(id) !== version || this.isForeign(key)) return false;
+    if (id === -1 || this.candidates.version(id) !== version || this.isForeign(key)) return false;
     this.#remove(id, 'evicted');
     this.state.evicted++;
     return true;

@@ -182,7 +182,8 @@ export abstract class ReadableDatabase {
 
   /** Its keys as eviction sees them. */
   get candidates(): Candidates {
-    return new Candidates(this.table, this.expiry, this.state.accesses);
+    const swappedAt = this.state.level >= FIFTH_LEVEL ? this.history.swappedAt : NO_INDEX;
+    return new Candidates(this.table, this.expiry, this.state.accesses, swappedAt);
   }
 
   /**

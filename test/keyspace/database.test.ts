@@ -95,3 +95,28 @@ t.test('many keys that go at once are remembered as one, and nothing is missed',
   });
   t.notOk(log.staysThrough('k', put('k'), clear));
 });
+
+t.test(
+  'from level 5 on, an eviction spares a key that SWAPDB has put in place of its victim',
+  async (t) => {
+    for (const [level, isEvicted] of [
+      [4, true],
+      [5, false],
+    ] as const) {
+      const log = new Log();
+      const { keyspace } = log;
+      const versionOfKey = () => {
+        const { candidates } = keyspace.database(0);
+        return candidates.version(candidates.find('k'));
+      };
+      log.apply(() => {
+        keyspace.level = level;
+        for (const db of [0, 1]) keyspace.database(db).set('k', 'v');
+      });
+      const chosen = versionOfKey();
+      log.apply(() => keyspace.swap(0, 1));
+      t.equal(keyspace.database(0).evict('k', chosen), isEvicted);
+      t.equal(keyspace.database(0).evict('k', isEvicted ? chosen : versionOfKey()), !isEvicted);
+    }
+  },
+);
