@@ -145,8 +145,14 @@ export class HostedWitness {
     this.copies.check(stored, (mayStart) => {
       this.#isHeldBack = !mayStart;
       if (mayStart) start();
-      else this.#state = 'failed';
+      else this.#refused();
     });
+  }
+
+  #refused(): void {
+    this.#state = 'failed';
+    const remedy = `Delete them with RAFT.NODE UNHOST ${this.clusterId}`;
+    this.#setup.server.warning(this.#named(`not started: its files are a copy. ${remedy}`));
   }
 
   #reopen(why: string): void {

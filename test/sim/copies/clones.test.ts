@@ -252,6 +252,14 @@ t.test('it stays refused when its original has died, until it joins again', asyn
   t.same([stateOfCopy(), witnessHost()], ['up', copy.address.host]);
 });
 
+t.test('an original that returns after its witness has moved is reported', async (t) => {
+  const { s, group, host } = copiedWitnessHost();
+  s.pass(7000);
+  host.restart();
+  s.pass(5000);
+  t.match(await statusAt(s, group.leader()), /two claimants.*Both may take writes.*exit 1/s);
+});
+
 t.test('it has moved if its original stays down, and its server can stop meanwhile', async (t) => {
   const { s, copy, witnessHost } = copiedWitnessHost();
   s.pass(1000);

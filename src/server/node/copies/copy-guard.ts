@@ -3,8 +3,9 @@ import type { NodeId } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { fanOut } from '../../../client/fan-out.ts';
 import type { HostPort } from '../../../commands/local.ts';
-import { findMember } from '../../../raft/configuration.ts';
+import { dataMembers, findMember } from '../../../raft/configuration.ts';
 import { helloNode, type PeerHello } from '../../../replica/links/handshake.ts';
+import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, type Reply } from '../../../resp/reply.ts';
 import type { Alarm } from '../../../status/types.ts';
 import type { Timer } from '../../../world/world.ts';
@@ -194,10 +195,17 @@ export class CopyGuard {
       if (findings.get(at)?.kind !== 'twin' || node.member === null) return;
       const recorded = findMember(node.member.raft.configuration, stored.id);
       // Once its group has recorded the move, this node may have writes that the other process lacks.
-      if (recorded && this.#announces(recorded)) this.claimants.noteTwin(stored.id, former, false);
+      if (recorded && this.#announces(recorded)) this.#reportTwin(node.member, stored, former);
       else this.stopAsCopy(`the original runs at ${at}`);
     };
     this.#timer = world.timers.after(WATCH_INTERVAL, () => this.#ask(stored, [former], judgeAgain));
+  }
+
+  /** Nobody asks a witness for its status, so it tells the members, whose leader reports for it. */
+  #reportTwin({ isWitness, raft }: Replica, stored: StoredMember, twin: HostPort): void {
+    this.claimants.noteTwin(stored.id, twin, false);
+    for (const member of isWitness ? dataMembers(raft.configuration) : [])
+      inquire(this.#host, stored, 'contested', member, () => {});
   }
 
   /** This node runs, and has turned out to be a copy. It starts again, as a refused one. */
@@ -249,11 +257,10 @@ export class CopyGuard {
     if (inquiry.runId === this.#host.runId) return { kind: 'self' };
     if (this.refusal !== null) return { kind: 'copy' };
     if (member === null) return { kind: id === this.#stored?.id ? 'busy' : 'absent' };
-    // Nobody asks a witness for its status, so its leader reports for it.
-    const isForWitness =
-      inquiry.state === 'refused' && member.isLeader && member.roster.isWitness(id);
-    if (id === member.self || isForWitness)
-      this.claimants.noteTwin(id, hello, inquiry.state !== 'running');
+    const hasTwin = inquiry.state === 'refused' || inquiry.state === 'contested';
+    const isActive = inquiry.state === 'running' || inquiry.state === 'contested';
+    if (id === member.self || (hasTwin && member.isLeader && member.roster.isWitness(id)))
+      this.claimants.noteTwin(id, hello, !isActive);
     if (id === member.self) return { kind: 'twin' };
     if (member.roster.isGone(id)) return { kind: 'removed' };
     const knownAt = member.member(id);

@@ -17,8 +17,11 @@ import type { Shared } from '../shared.ts';
 /** The field that makes a peer's hello an inquiry. */
 export interface Inquiry {
   readonly runId: string;
-  /** The sender acts as a member, has yet to decide, or knows that its files are a copy. */
-  readonly state: 'running' | 'starting' | 'refused';
+  /**
+   * The sender acts as a member, has yet to decide, or knows that its files are a copy. `contested`: it acts
+   * as a member, and has found that its original runs too.
+   */
+  readonly state: 'running' | 'starting' | 'refused' | 'contested';
   /** Shows that the sender has the cluster's secret. */
   readonly proof: string;
 }
