@@ -1,6 +1,7 @@
 /** Values that a command needs together go to its home for one entry, and return if they have changed. */
 
 import { assert } from '../../base/assert.ts';
+import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { Overspent } from '../../budget/budget.ts';
@@ -174,7 +175,10 @@ export function withLoans<T>(
     let at = 0;
     for (const loan of loans) {
       const values = bytes.subarray(at, at + loan.size);
-      storeKeys(keyspace, inLocalTime(keyspace, loan, values, shiftOf(keyspace, loan, timing)));
+      const shift = shiftOf(keyspace, loan, timing);
+      // The lender's clock may be ahead. A field that has expired there must not come back here.
+      const now = Math.max(keyspace.clock, keyspace.level >= FIFTH_LEVEL ? loan.time + shift : 0);
+      storeKeys(keyspace, inLocalTime(keyspace, loan, values, shift), now);
       at += loan.size;
     }
   });

@@ -238,3 +238,34 @@ t.test('a script can make keys of other groups from the time', async (t) => {
     t.equal(client.call('GET', client.call('EVAL', script, 1, 'b')), '1');
   }
 });
+
+t.test('a lent hash lacks the fields that have expired for the lender', async (t) => {
+  const { s, clients } = twoGroups(100);
+  const [home, lender] = clients;
+  const { clock } = s.leader(1).server.node.replica;
+  const deadline = Math.floor(clock.read()) + 2000;
+  lender.call('HSET', 'a', 'n', 5, 'other', 1);
+  lender.call('HPEXPIREAT', 'a', deadline, 'FIELDS', 1, 'n');
+  // These keys expire first, so the field is not deleted at once.
+  const fill = "for i = 1, 6000 do redis.call('SET', '{a}' .. i, 1, 'PXAT', ARGV[1]) end";
+  lender.call('EVAL', fill, 1, 'a', deadline - 1);
+  home.call('SET', 'b', 1);
+  s.pass(deadline - clock.read() + 1);
+  t.equal(lender.call('HGET', 'a', 'n'), null);
+  const script = "redis.call('GET', KEYS[1]) return redis.call('HINCRBY', KEYS[2], 'n', 1)";
+  t.equal(home.call('EVAL', script, 2, 'b', 'a'), 1);
+  t.equal(lender.call('HGET', 'a', 'n'), '1');
+});
+
+t.test('a batch tells the deadlines that its keys keep', async (t) => {
+  for (const ahead of [-40, 40]) {
+    const [client] = twoGroups(ahead).clients;
+    const keys = ['{a}0', '{b}0', '{a}1', '{b}1', '{a}2', '{b}2'];
+    const commands = keys.flatMap((key) => [
+      ['SET', key, 1, 'PX', 100_000],
+      ['PEXPIRETIME', key],
+    ]);
+    const told = pipeline(client, commands).filter((_, i) => i % 2 === 1);
+    t.same(told, deadlines(client, ...keys));
+  }
+});

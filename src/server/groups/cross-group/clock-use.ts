@@ -38,5 +38,7 @@ const SETS_DEADLINES: ReadonlySet<string> = new Set(
 export function showsTime(operation: Operation, isBatch = false): boolean {
   const { name, kind, group } = operation.command;
   if (isBatch && kind === 'write' && (group === 'stream' || SETS_DEADLINES.has(name))) return true;
+  // An earlier command of the batch may have set the deadline, relative to the time.
+  if (isBatch && (name === 'expiretime' || name === 'pexpiretime')) return true;
   return operation.isCheck !== true && SHOWS_TIME.get(name)?.(operation) === true;
 }
