@@ -12,12 +12,13 @@ import type { CommandTable } from '../command-table.ts';
 import { stampsVersion } from '../definitions/stamps.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { sendApart } from '../feed/marks.ts';
+import { underLimits } from '../limits/stored.ts';
 import { leaveOutPrepared } from '../search/moved-documents.ts';
 import { isBounded } from '../transactions/bounded.ts';
 import { answer, OUTCOME, type PartRequest } from './format.ts';
 import { storeKeys } from './loans.ts';
 import { keysRead, readPart } from './part-reader.ts';
-import { dropSwappedArrivals, keepChanges, keptChanges, takeWork } from './records.ts';
+import { dropSwappedArrivals, keepChanges, keptChanges, keptLimits, takeWork } from './records.ts';
 import { KeyScope } from './scope.ts';
 import { PartContext, runGranted } from './steps.ts';
 import { isCount } from './terms-check.ts';
@@ -67,13 +68,15 @@ function commit(table: CommandTable, whole: RunContext, { call, words }: Outcome
   const [id = '', changes = '', given] = words;
   const lock = keyspace.crossGroup.ledger.unlock(id);
   if (lock === undefined) return keptReplies(keyspace, id);
+  const limits = keptLimits(keyspace, id);
   const part = partIn(table, takeWork(keyspace, id));
   const now = keyspace.level >= FOURTH_LEVEL && isCount(Number(given)) ? Number(given) : lock.time;
   // The keys are known only as they have been from the lock until this entry.
   const clock = Math.max(lock.time, Math.min(now, keyspace.clock));
   const apply = (): Reply[] =>
     keyspace.at(asUnixMs(clock), () => {
-      const result = part === null ? [] : runPrepared(whole, part, now);
+      const result =
+        part === null ? [] : underLimits(keyspace, limits, () => runPrepared(whole, part, now));
       const stored = storeKeys(keyspace, Buffer.from(changes, 'latin1'));
       for (const { db, key } of stored) keyspace.database(db).noteIfMissing(key);
       if (stampsVersion(keyspace) > lock.index)

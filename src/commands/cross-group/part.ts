@@ -14,7 +14,7 @@ import { without } from '../../slots/ranges.ts';
 import { served } from '../../slots/state.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import type { CommandTable } from '../command-table.ts';
-import { OOM } from '../errors.ts';
+import { DATABASE_OUT_OF_RANGE, OOM } from '../errors.ts';
 import { sendMark } from '../feed/marks.ts';
 import { batchRefusal } from '../follow/group-part.ts';
 import { isPartForSource } from '../follow/source-parts.ts';
@@ -102,6 +102,7 @@ function runChecked(context: PartContext, admitted: Admitted): Reply[] {
     return refusedWith(READ_ONLY);
   if (context.isShort && (needsMemory(part) || renamesIntoFullGroup(part, context.isOwnShort)))
     return refusedWith(OOM);
+  if (lacksDatabase(keyspace, part)) return refusedWith(DATABASE_OUT_OF_RANGE);
   const failure = failedCheck(keyspace, part) ?? batchRefusal(context, part);
   if (isError(failure)) return refusedWith(failure);
   if (failure !== null) return answer('refused', { reason: 'watch' });
@@ -117,6 +118,14 @@ function runChecked(context: PartContext, admitted: Admitted): Reply[] {
   return withLoans(keyspace, head, part.args.bytes(PART_HEAD), () =>
     run(context, admitted, replies),
   );
+}
+
+/** Groups should have the same number of databases. If this one has fewer, no other may commit alone. */
+function lacksDatabase({ count, level }: Keyspace, { head, steps }: PartRequest): boolean {
+  if (head.loans?.some(({ keys }) => keys.some(({ db }) => db >= count))) return true;
+  const [only] = steps;
+  if (level < FIFTH_LEVEL || steps.length > 1 || only?.command.name !== 'swapdb') return false;
+  return [1, 2].some((i) => Number(only.source.string(i)) >= count);
 }
 
 /** A script alone may run on a replica, but not fail there while other groups commit their parts. */

@@ -7,6 +7,7 @@ import { kept } from '../scripting/programs.ts';
 import type { PartStep } from './format.ts';
 
 const WORK = 'prepared:';
+const LIMITS = 'prepared-under:';
 const CHANGES = 'decided:';
 
 function store({ programs }: Keyspace, key: string, text: string): void {
@@ -17,6 +18,19 @@ function store({ programs }: Keyspace, key: string, text: string): void {
 /** `command`: the prepared part in RESP; null: nothing is to run at the commit. */
 export function keepWork(keyspace: Keyspace, id: string, command: Buffer | null): void {
   store(keyspace, WORK + id, command?.latin1Slice() ?? '');
+  store(keyspace, LIMITS + id, '');
+}
+
+/** The data limits are about to change. Each prepared part keeps those with which it was rehearsed. */
+export function keepLimits(keyspace: Keyspace, limits: string): void {
+  const { programs, crossGroup } = keyspace;
+  for (const id of crossGroup.ledger.locks.keys())
+    if (programs.has(WORK + id) && !programs.has(LIMITS + id)) store(keyspace, LIMITS + id, limits);
+}
+
+/** Empty if the limits have not changed since the part was prepared. */
+export function keptLimits({ programs }: Keyspace, id: string): string {
+  return textAt(programs, LIMITS + id);
 }
 
 export function takeWork(keyspace: Keyspace, id: string): Buffer {

@@ -1,3 +1,4 @@
+import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import {
   areSameLimits,
@@ -9,6 +10,7 @@ import {
 } from '../../keyspace/limits.ts';
 import { ErrorReply, OK } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand } from '../command.ts';
+import { keepLimits } from '../cross-group/records.ts';
 
 /** In `keyspace.programs`; absent while all limits have their defaults, as always at level 1. */
 const KEY = 'limits:data';
@@ -56,6 +58,22 @@ function parseLimits(text: string): DataLimits | undefined {
   return limits;
 }
 
+function setLimits({ programs }: Keyspace, limits: DataLimits): void {
+  if (areSameLimits(limits, DEFAULT_LIMITS)) programs.delete(KEY, 0);
+  else programs.set(KEY, formatLimits(limits), 0);
+}
+
+/** Runs `work` under earlier limits, as {@link formatLimits} wrote them. Empty means those in force. */
+export function underLimits<T>(keyspace: Keyspace, text: string, work: () => T): T {
+  const earlier = text === '' ? undefined : parseLimits(text);
+  if (earlier === undefined) return work();
+  const inForce = limitsOf(keyspace);
+  setLimits(keyspace, earlier);
+  const result = work();
+  setLimits(keyspace, inForce);
+  return result;
+}
+
 /** How a leader tells all nodes its configured limits. Exists from level 2 on. */
 export const setDataLimits: DataCommand = dataCommand<DataLimits>({
   name: 'raft.data-limits',
@@ -69,9 +87,9 @@ export const setDataLimits: DataCommand = dataCommand<DataLimits>({
   syntax: 'limits',
   effect: null,
   parse: (args) => parseLimits(args.string(1)) ?? MALFORMED,
-  run({ keyspace: { programs } }, limits) {
-    if (areSameLimits(limits, DEFAULT_LIMITS)) programs.delete(KEY, 0);
-    else programs.set(KEY, formatLimits(limits), 0);
+  run({ keyspace }, limits) {
+    if (keyspace.level >= FIFTH_LEVEL) keepLimits(keyspace, formatLimits(limitsOf(keyspace)));
+    setLimits(keyspace, limits);
     return OK;
   },
 });
