@@ -12,12 +12,13 @@ import type { ProxyClient } from '../proxy/client.ts';
 import type { ProxyLinks } from '../proxy/links.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
 import type { Connection } from '../session/connection.ts';
+import type { WaitsHost } from '../session/end-waits.ts';
 import type { Session, SessionHost } from '../session/session.ts';
 
 export type Done = (reply: Reply) => void;
 
 /** What the parts that deal with other groups need of their server. */
-export interface GroupsHost extends Shared {
+export interface GroupsHost extends Shared, WaitsHost {
   readonly copies: CopyGuard;
   readonly table: CommandTable;
   address(): Place;

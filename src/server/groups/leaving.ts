@@ -6,6 +6,7 @@ import { dataMembers, witnessesOf } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { isInUse } from '../../slots/directory.ts';
+import { endWaits } from '../session/end-waits.ts';
 import type { Calls } from './calls/calls.ts';
 import type { Done, GroupsHost } from './host.ts';
 import { newsText } from './messages.ts';
@@ -121,6 +122,7 @@ export class Leaving {
     dispatcher.pause.drain(begins ? DRAIN_ELECTIONS * settings.raftElectionTimeout : 0);
     // Those who have asked for the removal wait for it.
     const isIdle = (): boolean =>
+      endWaits(this.#host) &&
       [...clients.all()].every(
         ({ session }) =>
           session.unanswered === 0 || /^(raft\.slots|cluster)/.test(session.lastCommand),

@@ -5,6 +5,7 @@ import type { Timer } from '../../world/world.ts';
 import type { Pause } from '../dispatch/pause.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Replicas } from '../replication/feed/replicas.ts';
+import { endWaits, type WaitsHost } from '../session/end-waits.ts';
 import type { Session } from '../session/session.ts';
 import { awaitSuccessor } from './successor.ts';
 
@@ -23,15 +24,12 @@ export interface Asker {
   readonly done: (reply: Reply) => void;
 }
 
-interface ShutdownHost extends Shared {
+interface ShutdownHost extends Shared, WaitsHost {
   readonly dispatcher: { readonly pause: Pick<Pause, 'holdForStop' | 'endHoldForStop'> };
   readonly replication: { readonly replicas: Replicas };
   readonly status: { readonly leaderReturn: { successor(replica: Replica): NodeId } };
   /** Clients' commands that may still get a reply. */
   readonly unanswered: number;
-  /** Elements that are being put back. */
-  readonly returning: number;
-  endBlocked(session: Session): void;
   close(archive: boolean): void;
 }
 
@@ -172,23 +170,12 @@ export class Shutdown {
     });
   }
 
-  /**
-   * Ends the waits of blocked clients through the log, and disconnects them. Otherwise an element could be
-   * handed to one just as this node stops. Returns whether that is done, or takes too long.
-   */
+  /** Returns whether the waits of blocked clients have ended, or that takes too long. */
   #endWaits(): boolean {
-    const { clients, settings, node } = this.#server;
+    const { settings, node } = this.#server;
     const now = this.#server.now();
     this.#waitsEndBy ??= now + 2 * settings.raftElectionTimeout;
-    let isDone = this.#server.returning === 0;
-    for (const { session } of clients.all()) {
-      if (session.blockedOn?.isPatient !== true) continue;
-      isDone = false;
-      if (session.hasHungUp) continue;
-      session.hasHungUp = true;
-      this.#server.endBlocked(session);
-    }
-    return isDone || now >= this.#waitsEndBy || node.replica?.leader === NO_NODE;
+    return endWaits(this.#server) || now >= this.#waitsEndBy || node.replica?.leader === NO_NODE;
   }
 
   /** A lone server has no successor, but one of its replicas may be promoted, and must have every write. */

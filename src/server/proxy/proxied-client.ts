@@ -62,6 +62,8 @@ export interface ProxyLink {
   readonly isClosed: boolean;
   /** A later link of its node was told the fence. */
   readonly isReplaced: boolean;
+  /** Its node has been removed from the group, and so stops without looking for lost replies. */
+  readonly isOfRemovedNode: boolean;
   readonly liveness: { withholds(session: Session): boolean };
   flush(): void;
   close(): void;
@@ -151,7 +153,8 @@ export class ProxiedClient implements Transport, RemoteClient {
   }
 
   get isAbandoned(): boolean {
-    return this.#link.isClosed && !this.#link.isReplaced;
+    const { isClosed, isReplaced, isOfRemovedNode } = this.#link;
+    return (isClosed && !isReplaced) || (isOfRemovedNode && this.session.gone);
   }
 
   /** The replies of this client's commands that ended at or before this entry have been written. */

@@ -44,6 +44,7 @@ export class ProxyServer implements ProxyLink {
   readonly liveness: LinkLiveness;
   isClosed = false;
   isReplaced = false;
+  isOfRemovedNode = false;
   /** Gets the frames that are not about commands. */
   onOtherFrame: ((frame: Frame) => void) | null = null;
   readonly #onClosed: () => void;
@@ -197,6 +198,7 @@ export class ProxyServer implements ProxyLink {
 
   /** Treats the clients that wait in blocking commands as disconnected. Others keep their replies. */
   dropBlocked(): void {
+    this.isOfRemovedNode = true;
     for (const [id, { session }] of this.#clients)
       if (session.blockedOn?.isPatient === true) this.#forget(id);
   }

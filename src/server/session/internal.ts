@@ -40,7 +40,7 @@ export class BlockReceiver implements Receiver {
     const isLate = hasWaited || this.#pending.state === REPLY_FROM_ELSEWHERE;
     const hasHungUp = this.#session.hasHungUp && isLate;
     if (!this.#session.gone && !hasHungUp && !this.#session.hasGivenUp) {
-      this.#session.unsent = { pending: this.#pending, reply };
+      if (!this.#pending.silent) this.#session.unsent = { pending: this.#pending, reply };
       return reply;
     }
     this.#session.host.putBack(this.#pending, reply);
