@@ -201,6 +201,16 @@ t.test('a client is abandoned while its node has no link', async (t) => {
   t.equal(session.remote.isAbandoned, false);
 });
 
+t.test('so is a blocked client that was dropped with its removed node', async (t) => {
+  const { link, sessions } = new LeaderRig().send('blpop q 0').send('echo a', { session: 8 });
+  const [blocked, other] = sessions;
+  other.gone = true;
+  t.equal(other.remote.isAbandoned, false);
+  other.gone = false;
+  link.dropBlocked();
+  t.same([blocked.remote.isAbandoned, other.remote.isAbandoned], [true, false]);
+});
+
 t.test(
   'only a member confirms the leader, for the term of its command, from level 3',
   async (t) => {
