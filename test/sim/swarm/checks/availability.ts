@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import { raftOptions } from '../../../../src/replica/replica-setup.ts';
 import type { Group, Node } from '../fleet.ts';
+import { before } from '../invariants/hooks.ts';
 import { Periods, POLL } from '../periods.ts';
 import type { Run } from '../run.ts';
 
@@ -56,6 +57,7 @@ export class Availability {
   readonly #unnoticedBreaks: Set<string> = new Set();
   /** Each node's proxy connection at the last poll. One can be replaced between two polls. */
   readonly #links: Map<Node, unknown> = new Map();
+  readonly #watched: WeakSet<object> = new WeakSet();
   readonly #lives: Map<Node, number> = new Map();
   readonly #terms: Map<Group, number | undefined> = new Map();
   readonly #elections: Map<Group, { readonly among: string; readonly since: number }> = new Map();
@@ -238,6 +240,20 @@ export class Availability {
     return !this.#failovers.isObserved(pathOf(node, group));
   }
 
+  /** Whether its node was told to get ready for its removal. */
+  wasDrained({ node, start, end }: Span): boolean {
+    return this.#states.held([`drain of ${node.name}`], start, end);
+  }
+
+  /** A drain can begin and end between two polls. */
+  #watchDrains(name: string, pause: object): void {
+    if (this.#watched.has(pause)) return;
+    this.#watched.add(pause);
+    before(pause, 'drain', (milliseconds: number) => {
+      if (milliseconds > 0) this.#states.mark(`drain of ${name}`);
+    });
+  }
+
   poll(): void {
     const { nodes, groups, missedGroups } = this.#run.fleet;
     const working = nodes.filter((node) => this.#works(node));
@@ -252,6 +268,7 @@ export class Availability {
       const isThrottled = this.#distant.includes(node) && outrunsWindow(node.group?.leader, node);
       this.#states.observe(`window to ${name}`, isThrottled);
       const isNew = this.#lives.get(node) !== machine.lives;
+      if (server) this.#watchDrains(name, server.dispatcher.pause);
       const runs = working.includes(node) && server?.isStopping === false;
       this.#states.observe(`process of ${name}`, !runs || isNew);
       this.#outages.observe(name, !isUp || isNew);

@@ -94,6 +94,15 @@ export const OUTAGES: readonly Exemption[] = [
     applies: (trial) => !trial.isMember && !isAnsweredAnyway(trial),
   },
   {
+    name: 'blocked at a node that leaves',
+    reason:
+      'It disconnects such clients before its removal, so that no job is lost (docs/operating.md).',
+    errors: /^NO-REPLY connection closed/,
+    applies: (trial) =>
+      trial.commands.some((words) => blockingTime(words) > 0) &&
+      trial.run.availability.wasDrained(trial),
+  },
+  {
     name: 'own node not ready',
     reason:
       'Such a node may refuse even the commands that need no group, but it does not leave them waiting.',
