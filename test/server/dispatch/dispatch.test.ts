@@ -1,4 +1,5 @@
 import t from 'tap';
+import { group } from '../../sim/standalone/plain-client.ts';
 import { formed, send } from '../../support/sent.ts';
 
 t.test('RAFT refuses what has no place in the log, and the replies stay in order', async (t) => {
@@ -104,4 +105,26 @@ t.test('a restarted follower does not show READONLY clients an older dataset', a
   // Until it has read its disk it has nothing to show.
   texts.delete('LOADING Raft module is loading data');
   t.same([...texts], ['here']);
+});
+
+t.test("a new leader runs a client's proxied write before its later ones", async (t) => {
+  const { leader, followers, connect, pass } = group(1);
+  const clients = followers.map((node) => connect(node));
+  for (const client of clients) client.call('PING');
+  const push = () => {
+    for (const [i, client] of clients.entries()) client.send('RPUSH', `list${i}`, 'x');
+  };
+  leader.machine.pause(60_000);
+  push();
+  while (!followers.some(({ server }) => server.node.replica.isLeader)) pass(0.5);
+  for (let i = 0; i < 4; i++) {
+    push();
+    pass(1);
+  }
+  const lengths = [1, 2, 3, 4, 5];
+  for (const client of clients)
+    t.same(
+      lengths.map(() => client.next()),
+      lengths,
+    );
 });

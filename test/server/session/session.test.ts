@@ -80,6 +80,16 @@ t.test('reads before an applied write run, those behind it wait', async (t) => {
   t.equal(client.replies.out.view().toString(), '$4\r\nread\r\n:1\r\n$4\r\nread\r\n');
 });
 
+t.test('a read before a write whose outcome is unknown fails, since it may be stale', async (t) => {
+  const { host, session: client } = session();
+  const write = new PendingReply(client, REPLY_OF_WRITE);
+  for (const pending of [new PendingReply(client, REPLY_OF_READ), write])
+    client.replies.enqueue(pending);
+  write.outcomeUnknown();
+  t.same(host.ran, []);
+  t.match(client.replies.out.view().toString(), /^-TIMEOUT .*\r\n-TIMEOUT .*\r\n$/);
+});
+
 t.test('applied writes cost the same however many commands wait before them', async (t) => {
   const { session: client } = session();
   client.replies.enqueue(new PendingReply(client, REPLY_FROM_ELSEWHERE));
