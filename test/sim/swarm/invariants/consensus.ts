@@ -25,9 +25,14 @@ interface Member {
   handedOverIn: number;
   /** When it has last confirmed its term to another. */
   answeredAt: number;
+  /** By how many ms its monotonic clock was behind the simulation at the end of its last turn. */
+  clockLag: number;
   /** For each term, when its leader has last got this member's request for a read index. */
   readonly askedAt: Map<number, number>;
 }
+
+/** Milliseconds that a clock loses between two turns only if its machine was suspended. */
+const STOPPED_CLOCK = 200;
 
 const votersOf = ({ members }: Configuration): number[] =>
   members.filter(({ voting }) => voting).map(({ id }) => id);
@@ -109,6 +114,7 @@ export class Consensus {
       changedVotersAt: 0,
       handedOverIn: 0,
       answeredAt: -1,
+      clockLag: 0,
       askedAt: new Map(),
     };
     this.#members.set(self, Object.assign(member, { node, replica, log, led: null }));
@@ -163,6 +169,7 @@ export class Consensus {
     const member = this.#members.get(self);
     const { term, commit } = raft;
     if (term !== member.terms.at(-1)?.term) member.terms.push({ term, since: this.#run.now });
+    member.clockLag = this.#run.now - member.node.machine.localTime;
     const before = member.led;
     member.led =
       raft.role === 'leader' ? { term, commit, voters: votersOf(raft.configuration) } : null;
@@ -282,11 +289,12 @@ export class Consensus {
     member.changedVotersAt = raft.configurationIndex;
   }
 
-  #holdsLease({ node, replica }: Member): boolean {
+  #holdsLease({ node, replica, clockLag }: Member): boolean {
     const { localTime, isPaused } = node.machine;
     if (node.replica !== replica || !replica.raft.holdsLease(localTime)) return false;
-    // A machine that was suspended corrects its clock before it reads anything.
-    return !(isPaused && this.#run.conditions.held(['wrong-clock'], 0));
+    // A machine that was suspended gives up its lease in its next turn, before it reads anything.
+    const hasJustWoken = this.#run.now - localTime - clockLag > STOPPED_CLOCK;
+    return !((isPaused || hasJustWoken) && this.#run.conditions.held(['wrong-clock'], 0));
   }
 
   /** A member elects nobody while a lease rests on its promise, even if it has restarted (SPEC, R11). */
