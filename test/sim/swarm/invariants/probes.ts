@@ -21,11 +21,13 @@ import { Consensus } from './consensus.ts';
 import { entryAt } from './durable-log.ts';
 import { after, before } from './hooks.ts';
 import { Moves } from './moves.ts';
+import { Paths } from './paths.ts';
 import { Proxying } from './proxy.ts';
 import { type Arrival, arrivalOf, checkRead } from './reads.ts';
 import { type Change, isBackground, Transactions } from './transactions.ts';
 
 const REFUSALS: readonly number[] = [NOT_LEADING, NOT_RUN, HANDED_BACK];
+const READ_STARTS: readonly string[] = ['prepare', 'prepareOnFollower', 'prepareStale'];
 
 export class Probes {
   readonly #run: Run;
@@ -35,7 +37,8 @@ export class Probes {
   /** For each client of another node, the commands that have arrived, by their numbers. */
   readonly #received: WeakMap<object, Map<number, ProxyCommandHead>> = new WeakMap();
   readonly #groups: Map<Group, Consensus> = new Map();
-  readonly #probed: WeakSet<Replica | Server> = new WeakSet();
+  readonly #probed: WeakSet<Replica> = new WeakSet();
+  readonly #paths: WeakMap<Server, Paths> = new WeakMap();
   /** A server of an earlier release has run. It has no probes, so what the others do cannot be judged. */
   #isBlind = false;
 
@@ -60,8 +63,8 @@ export class Probes {
     before(replica.readIndexes, 'requested', (from) => consensus.askedForIndex(replica, from));
     this.#watchEntries(replica, group, consensus);
     this.#watchProposals(node, replica, consensus);
-    if (this.#probed.has(node.server)) return;
-    this.#probed.add(node.server);
+    if (this.#paths.has(node.server)) return;
+    this.#watchPaths(node);
     this.#watchReads(node);
     this.#watchProxy(node);
   }
@@ -109,6 +112,7 @@ export class Probes {
     after(appender, 'command', (_index, pending) => {
       const head = this.#received.get(pending.session?.transport)?.get(pending.header?.sequence);
       proxying.appended(node, consensus, pending, head);
+      this.#paths.get(node.server)?.runsHere(pending);
     });
     let checked = 0;
     before(raft, 'takeEffects', () => {
@@ -116,6 +120,15 @@ export class Probes {
       checked = replica.applied;
       proxying.checkOutcomes(node, consensus, replica);
     });
+  }
+
+  #watchPaths(node: Node): void {
+    const { proxy, proxyLinks, reads } = node.server;
+    const paths = new Paths(this.#run, node);
+    this.#paths.set(node.server, paths);
+    before(proxy, 'forward', (pending) => paths.proxies(pending));
+    for (const name of READ_STARTS) before(reads, name, (pending) => paths.runsHere(pending));
+    after(proxyLinks, 'open', (_link, socket, from) => paths.accepted(socket, from));
   }
 
   #watchProxy(node: Node): void {
@@ -151,7 +164,7 @@ export class Probes {
       checkRead(this.#run, consensus(), this.#transactions, read);
     };
     const arrivals = new WeakMap<object, Arrival>();
-    for (const name of ['prepare', 'prepareOnFollower', 'prepareStale'])
+    for (const name of READ_STARTS)
       before(reads, name, (pending) => arrivals.set(pending, arrive(pending.session)));
     before(reads, 'runStale', (command, _request, session) => {
       if (session.readOnly) check(arrive(session), { command });

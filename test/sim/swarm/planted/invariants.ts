@@ -6,9 +6,11 @@ import { RaftState } from '../../../../src/raft/state.ts';
 import { LogStore } from '../../../../src/replica/log-store.ts';
 import { Outcomes } from '../../../../src/replica/outcomes/outcomes.ts';
 import { ReadIndexes } from '../../../../src/replica/reads/read-indexes.ts';
+import { Router } from '../../../../src/server/dispatch/router.ts';
 import { Caller } from '../../../../src/server/groups/cross-group/caller.ts';
 import { Fates } from '../../../../src/server/proxy/fates.ts';
 import { InDoubt } from '../../../../src/server/proxy/in-doubt.ts';
+import { ProxyLinks } from '../../../../src/server/proxy/links.ts';
 import { ProxiedClient } from '../../../../src/server/proxy/proxied-client.ts';
 import { Ledger } from '../../../../src/slots/commit/ledger.ts';
 import { LockTable } from '../../../../src/slots/commit/lock-table.ts';
@@ -97,6 +99,31 @@ export const INVARIANT_BUGS: Bugs = {
   'read-before-its-write': {
     method: [Fates, 'applying', (original, sequence, time) => original(sequence + 3, time)],
     caught: caught(LINKS, 'reads out of order'),
+  },
+  'old-connection-stays-open': {
+    method: [
+      ProxyLinks,
+      'open',
+      function (original, socket, from) {
+        this.forget(from);
+        return original(socket, from);
+      },
+    ],
+    caught: caught(LINKS, 'has two proxy connections'),
+  },
+  'proxied-commands-overtaken': {
+    method: [
+      Router,
+      'route',
+      (original, session, ...rest) => {
+        const { proxied } = session;
+        session.proxied = null;
+        const route = original(session, ...rest);
+        session.proxied = proxied;
+        return route;
+      },
+    ],
+    caught: caught(BANK, "while its client's \\w+ is proxied"),
   },
   'no-deadline': {
     method: [
