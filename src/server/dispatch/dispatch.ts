@@ -179,13 +179,18 @@ export class Dispatcher {
     const { node, held, catchUp } = this.#host;
     return (
       (isAbove(command, node.level) ? held.forLevelOf(command) : null) ??
-      (session.mode.hidesOutages
-        ? waitInsteadOf(session, session.port.outageFor?.(command, args))
-        : null) ??
+      (session.isStandalone ? this.#waitForOtherNodes(session, command, args) : null) ??
       (this.pause.isOn ? this.pause.waitFor(session, command, args) : null) ??
       (session.pending > 0 && awaitsEarlier(command) ? EARLIER_COMMANDS : null) ??
       (session.isStandalone ? catchUp.waitFor(session, command) : null)
     );
+  }
+
+  #waitForOtherNodes(session: Session, command: LocalCommand, args: Args): Wait | null {
+    const { facts, held } = this.#host;
+    const outage = session.port.outageFor?.(command, args) ?? null;
+    if (outage === null || session.mode.hidesOutages) return waitInsteadOf(session, outage);
+    return facts.clusterIsHealthy ? held.forFirstConnections(outage) : null;
   }
 
   /** Refused before it was queued or run: a transaction that misses a command is aborted. */

@@ -1,5 +1,6 @@
 import { NO_NODE } from '../../base/ids.ts';
 import type { LocalCommand } from '../../commands/command.ts';
+import { reconnectTime } from '../../replica/links/peer-link.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { LOADING, NO_LEADER } from '../errors.ts';
 import { holdHasEnded } from '../node/hold-time.ts';
@@ -50,6 +51,11 @@ export class ElectionHold {
   /** A planned change of slots or groups is no failure, so it is waited for even where elections are not. */
   forSlotMap(error: Reply): Wait {
     return this.forLeader(error, CHANGE_MS, 'slot-map');
+  }
+
+  /** A node that has just started must try each member once before it can tell which are down. */
+  forFirstConnections(error: Reply): Wait {
+    return this.forLeader(error, reconnectTime(this.#host.settings));
   }
 
   /** A starting node knows the feature level only once it has applied its log. Returns null if it knows. */

@@ -1,5 +1,6 @@
 import t from 'tap';
 import { threeGroups } from '../cross-group/three-groups.ts';
+import { group as oneGroup, STANDALONE } from './plain-client.ts';
 
 const { s, connect, follower } = threeGroups(1, [3, 3, 1]);
 
@@ -47,3 +48,18 @@ t.test("the leader's machine hangs", async (t) => {
   leader.machine.pause(60_000);
   carriesOnWithout(t, 0, leader);
 });
+
+for (const hold of ['0', '3000']) {
+  t.test(`a node starts while another is off, with raft.election-hold ${hold}`, async (t) => {
+    const options = [...STANDALONE, '--raft.election-hold', hold];
+    const { leader, followers, connect, pass } = oneGroup(1, options);
+    const [node, off] = followers;
+    const id = connect(leader).call('CLIENT', 'ID');
+    off.machine.crash({ kind: 'power', peers: 'silence' });
+    node.crash('kill');
+    node.restart();
+    pass(300);
+    t.equal(node.server.node.replica.leader, leader.server.node.replica.self);
+    t.match(connect(node).call('CLIENT', 'LIST'), `id=${id} `);
+  });
+}
