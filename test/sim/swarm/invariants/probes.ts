@@ -114,6 +114,9 @@ export class Probes {
       proxying.appended(node, consensus, pending, head);
       this.#paths.get(node.server)?.runsHere(pending);
     });
+    after(outcomes, 'restore', () =>
+      proxying.loadedSnapshot(node, node.server.proxy.member, replica),
+    );
     let checked = 0;
     before(raft, 'takeEffects', () => {
       if (replica.applied === checked || replica.snapshots.isLoading) return;

@@ -109,6 +109,16 @@ export class Proxying {
     }
   }
 
+  /** A snapshot has brought some of a follower's proxied writes. It must never run the reads before them. */
+  loadedSnapshot(node: Node, link: Link, { applied }: Replica): void {
+    for (const [sequence, { pending, queue }] of link.unanswered.inOrder()) {
+      const entry = this.#byLink.get(link)?.entries.get(sequence);
+      const read = queue.reads.first?.pending;
+      if (read?.order < pending.order && mayCommit(entry) && entry.index <= applied)
+        this.#fail(node, `may still run a read that precedes entry ${entry.index}:`, read);
+    }
+  }
+
   /** Any member may have to tell a node what has become of its writes, or else that it no longer knows. */
   checkOutcomes(node: Node, consensus: Consensus, replica: Replica): void {
     for (const entry of this.#unanswered) {

@@ -8,6 +8,7 @@ import { Outcomes } from '../../../../src/replica/outcomes/outcomes.ts';
 import { ReadIndexes } from '../../../../src/replica/reads/read-indexes.ts';
 import { Router } from '../../../../src/server/dispatch/router.ts';
 import { Caller } from '../../../../src/server/groups/cross-group/caller.ts';
+import { ClientQueue } from '../../../../src/server/proxy/client-queue.ts';
 import { Fates } from '../../../../src/server/proxy/fates.ts';
 import { InDoubt } from '../../../../src/server/proxy/in-doubt.ts';
 import { ProxyLinks } from '../../../../src/server/proxy/links.ts';
@@ -99,6 +100,13 @@ export const INVARIANT_BUGS: Bugs = {
   'read-before-its-write': {
     method: [Fates, 'applying', (original, sequence, time) => original(sequence + 3, time)],
     caught: caught(LINKS, 'reads out of order'),
+  },
+  'reads-kept-across-snapshot': {
+    method: [ClientQueue, 'forgetReadsBefore', () => {}],
+    caught: caught(
+      { ...LINKS, seed: 5, steps: ['aim-at-write', 'link-storm'] },
+      'may still run a read',
+    ),
   },
   'old-connection-stays-open': {
     method: [
