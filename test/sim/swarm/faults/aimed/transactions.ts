@@ -67,6 +67,8 @@ interface Aim {
   readonly stage: Stage;
   /** A coordinator that leads the home group needs no call to learn the decision. */
   readonly needsFollower?: true;
+  /** The transaction should write in all groups, so that one writer can have a commit that another lacks. */
+  readonly isWide?: true;
   hit(run: Run, random: Prng, parties: Parties): Promise<unknown>;
 }
 
@@ -81,7 +83,11 @@ function anyFault(stage: Stage, callee: keyof Parties): Aim {
 
 /** The writer can neither be told of the commit nor ask for it, so the home must keep it. */
 function strandWriter(stage: Stage): Aim {
-  return { stage, hit: (run, random, { writer }) => strandGroup(run, random, writer) };
+  return {
+    stage,
+    isWide: true,
+    hit: (run, random, { writer }) => strandGroup(run, random, writer),
+  };
 }
 
 const AIMS: readonly Aim[] = [
@@ -148,13 +154,13 @@ function transactionAt(
 async function strikeTransaction(run: Run, random: Prng, aims = AIMS): Promise<boolean> {
   const voters = run.fleet.nodes.filter(({ isVoter }) => isVoter);
   const followers = voters.filter(({ leads }) => !leads);
-  const { stage, needsFollower, hit } = pick(random, aims);
+  const { stage, needsFollower, isWide, hit } = pick(random, aims);
   const coordinator = pick(random, needsFollower && followers.length > 0 ? followers : voters);
   if (coordinator === undefined) return false;
   // The other clients may not write across groups just now. A pipeline runs as one transaction too.
   const client = new JournalClient(run, random, coordinator);
   const { connection } = client;
-  const loans = pick(random, [0, 1, 1]);
+  const loans = isWide && run.fleet.groups.length > 2 ? 0 : pick(random, [0, 1, 1]);
   const write = (): Promise<unknown> =>
     random.chance(0.85)
       ? client.send({ reads: pick(random, [0, 0.3]), scripts: 0, loans, least: 8 })

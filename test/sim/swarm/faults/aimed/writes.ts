@@ -51,6 +51,18 @@ async function freezeLeader(run: Run, random: Prng, group: Group, node: Node): P
   return isFrozen;
 }
 
+/** A leader takes a pipeline that it can neither confirm nor commit, and stays cut off until it gives up. */
+async function strandLeader(run: Run, random: Prng, group: Group): Promise<boolean> {
+  const { leader } = group;
+  const client = new JournalClient(run, random, leader);
+  await client.connection.call('PING');
+  const send = (): Promise<void> =>
+    client.send({ reads: 0.5, scripts: 0, tags: tagsOf(group).slice(0, 2), least: 6 });
+  const hasStruck = await separate(run, [leader], send);
+  client.connection.close();
+  return hasStruck;
+}
+
 /** A pipeline has reached the leader, which has yet to commit its writes, or to send their replies. */
 export const inWrite: Feature = {
   name: 'aim-at-write',
@@ -69,6 +81,8 @@ export const inWrite: Feature = {
     );
     const isSpare = node.group === group && !node.leads && group.voters.length > 2;
     if (isSpare && random.chance(0.4)) return missEntries(run, random, group, node);
+    if (node.leads && node.group === group && group.voters.length > 2 && random.chance(0.5))
+      return strandLeader(run, random, group);
     if (!node.leads && random.chance(0.2)) return freezeLeader(run, random, group, node);
     const client = new JournalClient(run, random, node);
     await client.connection.call('PING');
