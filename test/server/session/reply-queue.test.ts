@@ -1,7 +1,11 @@
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
 import { ReplyQueue } from '../../../src/server/session/reply-queue.ts';
-import { REPLY_OF_READ } from '../../../src/server/session/reply-state.ts';
+import {
+  REPLY_FROM_ELSEWHERE,
+  REPLY_OF_READ,
+  REPLY_OF_WRITE,
+} from '../../../src/server/session/reply-state.ts';
 
 t.test('finds the first waiting read, however commands change their state', async (t) => {
   const random = new Prng(1, 2);
@@ -27,4 +31,33 @@ t.test('finds the first waiting read, however commands change their state', asyn
   }
   t.ok(new Set(expected).size > 500);
   t.equal(found.join(), expected.join());
+});
+
+function queueOf(letters) {
+  const states = { r: REPLY_OF_READ, w: REPLY_OF_WRITE, p: REPLY_FROM_ELSEWHERE };
+  const queue = new ReplyQueue();
+  const places = [...letters].map((letter) => ({ order: 0, state: states[letter] }));
+  for (const place of places) queue.push(place);
+  return { queue, places };
+}
+
+t.test('only reads behind the last write can go to another node', async (t) => {
+  const movable = (letters) =>
+    queueOf(letters)
+      .queue.readsAfterLastWrite()
+      .map(({ order }) => order);
+  t.same(movable('rpr'), [1, 3]);
+  t.same(movable('rwrwrpr'), [5, 7]);
+  t.same(movable('rrw'), []);
+});
+
+t.test('tells whether this node has yet to run an earlier command', async (t) => {
+  for (const letters of ['prp', 'pwp']) {
+    const { queue, places } = queueOf(letters);
+    t.same(
+      places.map((place) => queue.hasOwnBefore(place)),
+      [false, false, true],
+      letters,
+    );
+  }
 });
