@@ -187,9 +187,10 @@ export class Dispatcher {
   }
 
   #waitForOtherNodes(session: Session, command: LocalCommand, args: Args): Wait | null {
-    const { facts, held } = this.#host;
+    const { facts, held, node } = this.#host;
     const outage = session.port.outageFor?.(command, args) ?? null;
     if (outage === null || session.mode.hidesOutages) return waitInsteadOf(session, outage);
+    if (node.state === 'loading') return held.forLeader(outage);
     return facts.clusterIsHealthy ? held.forFirstConnections(outage) : null;
   }
 

@@ -55,7 +55,9 @@ export class ElectionHold {
 
   /** A node that has just started must try each member once before it can tell which are down. */
   forFirstConnections(error: Reply): Wait {
-    return this.forLeader(error, reconnectTime(this.#host.settings));
+    const { settings } = this.#host;
+    // The machine of a hung member accepts the connection, and then the handshake times out.
+    return this.forLeader(error, reconnectTime(settings) + settings.raftConnectionTimeout);
   }
 
   /** A starting node knows the feature level only once it has applied its log. Returns null if it knows. */

@@ -49,17 +49,27 @@ t.test("the leader's machine hangs", async (t) => {
   carriesOnWithout(t, 0, leader);
 });
 
-for (const hold of ['0', '3000']) {
-  t.test(`a node starts while another is off, with raft.election-hold ${hold}`, async (t) => {
-    const options = [...STANDALONE, '--raft.election-hold', hold];
-    const { leader, followers, connect, pass } = oneGroup(1, options);
-    const [node, off] = followers;
-    const id = connect(leader).call('CLIENT', 'ID');
-    off.machine.crash({ kind: 'power', peers: 'silence' });
-    node.crash('kill');
-    node.restart();
-    pass(300);
-    t.equal(node.server.node.replica.leader, leader.server.node.replica.self);
-    t.match(connect(node).call('CLIENT', 'LIST'), `id=${id} `);
-  });
+const SILENCES = {
+  'is off': (node) => node.machine.crash({ kind: 'power', peers: 'silence' }),
+  hangs: (node) => node.machine.pause(60_000),
+};
+
+for (const [what, silence] of Object.entries(SILENCES)) {
+  // Without a hold time, a command is refused until the node knows its leader.
+  for (const [hold, delay] of [
+    ['0', 300],
+    ['3000', 0],
+  ]) {
+    t.test(`a node starts while another ${what}, with raft.election-hold ${hold}`, async (t) => {
+      const options = [...STANDALONE, '--raft.election-hold', hold];
+      const { leader, followers, connect, pass } = oneGroup(1, options);
+      const [node, other] = followers;
+      const id = connect(leader).call('CLIENT', 'ID');
+      silence(other);
+      node.crash('kill');
+      node.restart();
+      pass(delay);
+      t.match(connect(node).call('CLIENT', 'LIST'), `id=${id} `);
+    });
+  }
 }
