@@ -130,6 +130,9 @@ export class Probes {
     const paths = new Paths(this.#run, node);
     this.#paths.set(node.server, paths);
     before(proxy, 'forward', (pending) => paths.proxies(pending));
+    before(proxy, 'takeOver', (proposals) => {
+      for (const pending of proposals) paths.proxies(pending);
+    });
     for (const name of READ_STARTS) before(reads, name, (pending) => paths.runsHere(pending));
     after(proxyLinks, 'open', (_link, socket, from) => paths.accepted(socket, from));
   }
