@@ -43,10 +43,12 @@ export class Resolver {
       const hasNoHome = lock.isRead !== true && isGone(view, lock.home);
       // An inquiry that is under way will get no answer.
       if (hasNoHome && this.#asking.delete(lock)) this.#dueAt.set(lock, 0);
-      if (!this.#isDue(lock, lock.home, lock.timeout)) continue;
+      // These end without an inquiry, so they do not wait behind those that their home leaves unanswered.
+      const asked = hasNoHome || lock.isRead === true ? self : lock.home;
+      if (!this.#isDue(lock, asked, lock.timeout)) continue;
       if (!hasNoHome) this.#asking.add(lock);
       this.inquiries++;
-      this.#run(lock, lock.home, hasNoHome ? this.#giveUp(self, lock) : resolveLock(self, lock));
+      this.#run(lock, asked, hasNoHome ? this.#giveUp(self, lock) : resolveLock(self, lock));
     }
     const { raftElectionTimeout, raftProxyResponseTimeout } = this.#host.settings;
     // A decision that is left over costs only its room, but without room the group decides nothing.

@@ -139,6 +139,16 @@ t.test('a silent home holds up only the locks that wait for it', async (t) => {
   t.same(leader.callsAt(LOCK + 1), ['inquire a']);
 });
 
+t.test('nor does it hold up the lock of a read, or a write after it has left', async (t) => {
+  lower(t, { recoveries: 1 });
+  const leader = new Leader().locked('a').locked('a', { isRead: true });
+  t.same([leader.callsAt(0), leader.callsAt(LOCK)], [[], ['inquire a', 'abort b']]);
+  const left = new Leader().locked('a');
+  t.same([left.callsAt(0), left.callsAt(LOCK)], [[], ['inquire a']]);
+  left.gone.add('a');
+  t.same(left.callsAt(LOCK + 1), ['abort b']);
+});
+
 t.test('only the leader of a sharded group resolves anything', async (t) => {
   for (const lack of [{ leader: null }, { lastView: null }]) {
     const leader = new Leader().locked('a');
