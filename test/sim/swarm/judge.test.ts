@@ -4,7 +4,7 @@ import { ErrorReply } from '../../../src/resp/reply.ts';
 import { admin } from './admin.ts';
 import { judge } from './checks/errors.ts';
 import { isErrorOfCommand } from './clients/command-errors.ts';
-import { disconnect } from './faults/network.ts';
+import { disconnect, separate } from './faults/network.ts';
 import { slotOf, spreadPrefix } from './keys.ts';
 import { bugNamed } from './planted/bugs.ts';
 import { initialize, load, sourcesWith } from './planted/loader.ts';
@@ -262,3 +262,18 @@ t.test('late replies are one kind of failure, whatever their time and command', 
   const text = 'LATE reply after 7163 ms, for EXEC';
   t.equal(kindOf({ check: 'error', text, at: 0 }), 'error: LATE reply after # ms');
 });
+
+t.test('after a partition, only a delayed node gets more time to reach its leader', (t) =>
+  story(t, { groups: [5] }, async (run, [{ group }]) => {
+    const [near, far] = group.nodes.filter(({ leads }) => !leads);
+    const inFailover = (node) =>
+      run.availability.failoverTime([group], { node, start: run.now - 10, end: run.now }) > 0;
+    run.availability.delay(far);
+    await run.sleep(5000);
+    await separate(run, [near, far], 300);
+    await run.sleep(2500);
+    t.same([near, far].map(inFailover), [false, true]);
+    await run.sleep(1500);
+    t.notOk(inFailover(far));
+  }),
+);

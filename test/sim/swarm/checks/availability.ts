@@ -377,9 +377,10 @@ export class Availability {
         );
         this.#links.set(node, link);
       }
+      const isBack = isInReach && this.#outages.isObserved(path);
       if (!isInReach || isSteady) this.#outages.observe(path, !isInReach);
       // The node opens its proxy link only after the new leader's own link has told it who leads.
-      if (isSteady && this.#unnoticedBreaks.delete(pairOf(node, leader)))
+      if (isSteady && (this.#unnoticedBreaks.delete(pairOf(node, leader)) || isBack))
         this.#reconnect(node, leader, 2 * RECONNECT_TRIPS);
     }
   }
