@@ -277,3 +277,26 @@ t.test('after a partition, only a delayed node gets more time to reach its leade
     t.notOk(inFailover(far));
   }),
 );
+
+t.test("a command needs a slot's former group only while its node has the old map", (t) =>
+  story(
+    t,
+    { groups: [3, 1] },
+    async (run, [{ group }, , , former]) => {
+      const [behind, current] = group.nodes.filter(({ leads }) => !leads);
+      const needsFormer = (node) => {
+        const result = { node, start: run.now - 10, end: run.now, isStandalone: true };
+        return run.needs.of([['INCR', '{a}']], result, false).groups.includes(former.group);
+      };
+      await run.sleep(1000);
+      await separate(run, [behind], async () => {
+        await run.ask(former, 'RAFT.SLOTS', 'MOVE', group.id, `${slotOf('a')}`);
+        await run.sleep(1000);
+        t.same([behind, current].map(needsFormer), [true, false]);
+      });
+      await run.sleep(3000);
+      t.notOk(needsFormer(behind));
+    },
+    STANDALONE,
+  ),
+);

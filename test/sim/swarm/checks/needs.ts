@@ -138,6 +138,18 @@ export class Needs {
       );
     }
     this.#pollGroups(groups, locks);
+    this.#pollOldMaps();
+  }
+
+  /** A node that lags behind its leader still sends commands to the former group of a slot. */
+  #pollOldMaps(): void {
+    for (const { name, replica, group } of this.#run.fleet.nodes) {
+      for (const slot of SLOTS) {
+        const holder = replica?.keyspace.slots?.holder(slot);
+        if (holder !== undefined && holder !== group?.slots?.holder(slot))
+          this.#periods.mark(`${name} sends ${slot} to ${holder}`);
+      }
+    }
   }
 
   /** Records which groups have one of these locks, miss another group, or have released slots to one. */
@@ -210,11 +222,14 @@ export class Needs {
     const sentOn = commands
       .filter((words) => isStandalone || mayLeaveGroup(words, node, redirects))
       .flatMap((words) => this.#slotsOf(words));
-    const groups = concerned.filter(
-      ({ clusterId }) =>
-        clusterId === node.group?.clusterId ||
-        held(`${node.group?.clusterId} releases to ${clusterId}`) ||
-        sentOn.some((slot) => held(`${slot} ${clusterId}`)),
+    const isAsked = ({ clusterId }: Group): boolean =>
+      clusterId === node.group?.clusterId ||
+      held(`${node.group?.clusterId} releases to ${clusterId}`) ||
+      sentOn.some((slot) => held(`${slot} ${clusterId}`));
+    const isAskedInVain = ({ id }: Group): boolean =>
+      sentOn.some((slot) => held(`${node.name} sends ${slot} to ${id}`));
+    const groups = [...this.#groups].filter(
+      (group) => (concerned.includes(group) && isAsked(group)) || isAskedInVain(group),
     );
     const isMissed = ({ clusterId }: Group): boolean =>
       held(`${node.group?.clusterId} misses ${clusterId}`);
