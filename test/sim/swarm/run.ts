@@ -139,6 +139,10 @@ export class Run {
       this.beforeStart.push(({ machine }) => machine.useExactClock());
   }
 
+  get nodesOfAllSites(): Node[] {
+    return [this, ...this.#sites].flatMap(({ fleet }) => fleet.all);
+  }
+
   get now(): number {
     return this.simulation.now;
   }

@@ -118,7 +118,7 @@ export class Reached {
   #watchReplies(room: number): () => void {
     return after(ReplyRoom.prototype, 'grants', (self, [, bytes]) => {
       const { server } =
-        this.#run.fleet.all.find((one) => one.server?.facts.replyRoom === self) ?? {};
+        this.#run.nodesOfAllSites.find((one) => one.server?.facts.replyRoom === self) ?? {};
       let held = server?.clients.heldBytes ?? 0;
       for (const { replies } of server?.relayed ?? []) held += replies.out.length;
       if (held + bytes > room) this.#marks.mark('reply room');
@@ -141,7 +141,6 @@ export class Reached {
   }
 
   #watchOutcomes(room: number): (() => void)[] {
-    const { fleet } = this.#run;
     /** For each member and origin, the outcomes that are not acknowledged. */
     const kept = new WeakMap<Outcomes, Map<number, { index: number; bytes: number }[]>>();
     const outgrownAt = new Map<number, number>();
@@ -165,7 +164,7 @@ export class Reached {
         // Another group tells of dropped outcomes over a new connection, and the own one in a snapshot.
         const wasTold = link.origin === undefined ? command.fate === 'unknown' : link.isReady;
         const isLost = verdict === 'unknown' && command.isWrite && wasTold;
-        const node = isLost && fleet.all.find((one) => one.server?.proxy === proxy);
+        const node = isLost && this.#run.nodesOfAllSites.find((one) => one.server?.proxy === proxy);
         if (!node) return;
         const sentAt = this.#run.now - (node.machine.localTime - command.sentAt);
         if (outgrownAt.get(link.origin ?? node.replica?.self) >= sentAt - ACKNOWLEDGED_WITHIN)
