@@ -64,6 +64,7 @@ export class Reached {
     const ends = [
       'replyRoom' in limits && [this.#watchReplies(limits.replyRoom)],
       'lockWaiters' in limits && [this.#watchLockQueues(limits.lockWaiters)],
+      ('proxiedCommands' in limits || 'proxiedBytes' in limits) && [this.#watchProxies()],
       'reruns' in limits && [this.#watchReruns(limits.reruns)],
       'outcomeBytes' in limits && this.#watchOutcomes(limits.outcomeBytes),
       'lentBytes' in limits && this.#watchKeys(),
@@ -87,6 +88,11 @@ export class Reached {
   /** Whether its node has lost the reply to a write, and the outcomes kept for it had outgrown their room. */
   outcomeBytes({ node, start, end }: Trial): boolean {
     return this.#marks.held([`outcomes for ${node.name}`], start, end);
+  }
+
+  /** Whether its node has held a command back, because it had proxied as much as it may. */
+  proxyWindow({ node, start, end }: Trial): boolean {
+    return this.#marks.held([`proxy of ${node.name}`], start, end);
   }
 
   /** Whether a script had used up its reruns, and missed a key again. */
@@ -129,6 +135,13 @@ export class Reached {
     return after(LockQueue.prototype, 'admit', (queue, [{ clusterId }], verdict) => {
       if (verdict?.kind === 'wait' && queue.count >= most)
         this.#marks.mark(`queue of ${clusterId}`);
+    });
+  }
+
+  #watchProxies(): () => void {
+    return after(ProxyClient.prototype, 'isFullFor', (proxy, _, isFull) => {
+      const node = isFull && this.#run.nodesOfAllSites.find((one) => one.server?.proxy === proxy);
+      if (node) this.#marks.mark(`proxy of ${node.name}`);
     });
   }
 

@@ -47,6 +47,14 @@ export const AT_LIMITS: readonly Exemption[] = [
     applies: (trial) => trial.run.reached.outcomeBytes(trial),
   },
   {
+    name: 'full proxy over a slow link',
+    reason: 'At that limit, a pipeline needs a round trip for each command (docs/clients.md).',
+    errors: /^(LATE|NO-REPLY timeout)/,
+    applies: (trial) =>
+      trial.isExplainedBy(trial.run.availability.delayedTime(trial.needed.groups, trial)) &&
+      trial.run.reached.proxyWindow(trial),
+  },
+  {
     name: 'full lock queue',
     reason: 'Only so many commands may wait for locks.',
     errors: LOCKED,

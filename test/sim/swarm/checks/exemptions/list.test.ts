@@ -149,3 +149,27 @@ t.test('dropped outcomes: only a node that has lost its replies may not know the
     { ...PORT, 'raft.election-hold': '3000' },
   ),
 );
+
+t.test('a full proxy is noted only for its node, and only while it holds a command back', (t) =>
+  story(
+    t,
+    { groups: [3] },
+    async (run, nodes) => {
+      run.scenario.limits = { proxiedCommands: 4 };
+      t.teardown(lowerLimits(run.scenario.limits));
+      t.teardown(run.reached.watch());
+      const [node, other] = nodes.filter(({ leads }) => !leads);
+      const connection = new Connection(run, run.simulation.random, { node, isStandalone: true });
+      await run.sleep(1000);
+      const reachedBy = async (count) => {
+        await run.sleep(100);
+        const start = run.now;
+        await connection.send(new Array(count).fill(['INCR', '{a}']));
+        return [node, other].map((node) => run.reached.proxyWindow({ node, start, end: run.now }));
+      };
+      t.same(await reachedBy(8), [true, false]);
+      t.same(await reachedBy(4), [false, false]);
+    },
+    PORT,
+  ),
+);
