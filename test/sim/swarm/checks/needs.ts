@@ -139,13 +139,6 @@ export class Needs {
     }
     this.#pollGroups(groups, locks);
     this.#pollOldMaps();
-    const isMoving = ({ leader }: Group): boolean => leader?.server?.groups.moves.isIdle === false;
-    this.#periods.observe('moves', groups.some(isMoving));
-  }
-
-  /** For how many ms between these times slots were being moved, or the nodes had yet to hear of it. */
-  movingTime({ start, end }: { readonly start: number; readonly end: number }): number {
-    return this.#periods.time(['moves'], start, end);
   }
 
   /** A node that lags behind its leader still sends commands to the former group of a slot. */

@@ -179,16 +179,6 @@ export const OUTAGES: readonly Exemption[] = [
     applies: (trial) => trial.isExplainedBy(trial.run.needs.locks.lineTime(trial)),
   },
   {
-    name: 'line for locks during a rebalancing',
-    reason:
-      'A transaction on all slots joins that line again after each move that has passed it (docs/limits.md).',
-    errors: /^(LATE|NO-REPLY timeout)/,
-    applies: (trial) =>
-      trial.needed.isForAllSlots &&
-      trial.isExplainedBy(trial.run.needs.movingTime(trial)) &&
-      trial.run.needs.locks.lineTime(trial) > 0,
-  },
-  {
     name: 'full copy from a slow node',
     reason: 'It pauses writes across groups for a few round trips of that node (docs/standby.md).',
     errors: /^(LATE|NO-REPLY timeout)/,
