@@ -9,6 +9,7 @@ import { outageIn } from '../../session/standalone-errors.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
 import { type Caller, LEVEL_TOO_LOW, type Principal } from './caller.ts';
+import { isOverdue } from './overtaken.ts';
 import { type Plan, searches } from './plan.ts';
 import { Recipe } from './recipes.ts';
 import { BEHIND_STUCK_LOCK, NOTHING, type Result, SLOT_IN_MOVE } from './result.ts';
@@ -75,6 +76,8 @@ export function persist(
   let deadline = startedAt + timeout();
   let backoff = 0;
   let moved = 0;
+  /** The first of the latest refusals for a move that have left the slot map as it was. */
+  let refusedAt: number | null = null;
   let { ranges } = cluster.view.state;
   const start = (): void => {
     // One that has had its turn queues anew, or it would take its locks again and again before all others.
@@ -82,18 +85,17 @@ export function persist(
     const since = Math.max(startedAt, progressedAt, yieldedAt);
     caller.run(attempt(), principal, ended, since);
   };
-  const retry = (result: Result): void => {
+  const retry = (result: Result, now: number): void => {
     counters.retries++;
+    const keepsAge =
+      result === SLOT_IN_MOVE && keepsItsAge(host, now - startedAt, now - (refusedAt ?? now));
+    if (keepsAge && transaction !== undefined) transaction.yieldedAt = startedAt;
     if (result === SLOT_IN_MOVE && ++moved >= MOVED_BEFORE_REFRESH) refreshRoutes();
     if (result.kind === 'again') start();
-    else host.world.timers.after(delayAfter(result), start);
-  };
-  const delayAfter = (result: Result): number => {
-    const mayLast = result === BEHIND_STUCK_LOCK;
-    backoff = mayLast
-      ? Math.min(MAX_LONG_BACKOFF, Math.floor(1.5 * backoff) + 1)
-      : Math.min(MAX_BACKOFF, backoff + 1);
-    return backoff;
+    else {
+      backoff = nextBackoff(backoff, result);
+      host.world.timers.after(backoff, start);
+    }
   };
   const ended = (result: Result): void => {
     // Each move of a rebalancing may be in the way of a command on many slots, but they do end.
@@ -107,11 +109,28 @@ export function persist(
     if (!('error' in result) || result.kind === 'unanswered') done(result);
     else if (result.kind === 'failed' && !(waitsOn && outageIn(result.error, true))) done(result);
     else if (givesUp?.() === true) done(NOTHING);
-    else if ((host.now() >= deadline && !waitsOn) || isGone)
-      done({ kind: 'failed', error: result.error });
-    else retry(result);
+    else {
+      const now = host.now();
+      refusedAt = result === SLOT_IN_MOVE && !hasMoved ? (refusedAt ?? now) : null;
+      if ((now >= deadline && !waitsOn) || isGone) done({ kind: 'failed', error: result.error });
+      else retry(result, now);
+    }
   };
   start();
+}
+
+function nextBackoff(backoff: number, result: Result): number {
+  return result === BEHIND_STUCK_LOCK
+    ? Math.min(MAX_LONG_BACKOFF, Math.floor(1.5 * backoff) + 1)
+    : Math.min(MAX_BACKOFF, backoff + 1);
+}
+
+/**
+ * Whether a transaction that has met a move keeps its age, by which it goes before other transactions and
+ * the next move. It does not if the same move has refused it for long, since that one may be stuck.
+ */
+function keepsItsAge(host: GroupsHost, age: number, refusedFor: number): boolean {
+  return isOverdue(host.settings, age) && !isOverdue(host.settings, refusedFor);
 }
 
 /** A search fails while the groups differ about its index, which passes. */

@@ -29,6 +29,7 @@ import type { Session } from '../../session/session.ts';
 import type { Wait } from '../../session/wait.ts';
 import type { GroupsHost } from '../host.ts';
 import { LEVEL_TOO_LOW } from './caller.ts';
+import { Overtaken } from './overtaken.ts';
 import { isPlain, Reach } from './reach.ts';
 import { type DistantClaim, isMuchNearer, SlowLocks } from './slow-locks.ts';
 
@@ -111,6 +112,7 @@ export class LockQueue {
   #lookedAt = 0;
   /** Slots that a move is about to release. They get no new locks. */
   draining: readonly SlotRange[] = [];
+  readonly overtaken: Overtaken;
   /** When each backup's pause ends. */
   readonly #pauses: Map<Session, number> = new Map();
   /** Commands that have had to wait. */
@@ -120,6 +122,7 @@ export class LockQueue {
     this.#host = host;
     this.#reach = new Reach(host.table);
     this.#slow = new SlowLocks(host);
+    this.overtaken = new Overtaken(host);
     host.events.turnEnded.add((replica) => {
       if (
         this.#appended.size + this.#waiting.size + this.#pieces.length + this.#requeues.size > 0 &&
@@ -203,14 +206,13 @@ export class LockQueue {
       order: this.waits + 1,
       isPreferred: false,
     };
+    const hasMoved = (): boolean =>
+      part !== null && !isServed(keyspace, part, slotsOfPart(keyspace, part));
+    const hasWaited = last !== undefined || (part?.head.age ?? 0) > 0;
+    if (hasWaited && hasMoved()) this.overtaken.note(request, place.since);
     if (!this.#isBlocked(replica, request, place)) return null;
     // It would wait for its turn only to be refused, and its entry would hold up those behind it.
-    if (
-      part !== null &&
-      request.takesLock &&
-      !isServed(keyspace, part, slotsOfPart(keyspace, part))
-    )
-      return refuse(answer('moved'));
+    if (request.takesLock && hasMoved()) return refuse(answer('moved'));
     const isStuck = this.#isStuck(replica, request);
     if (isStuck && request.holdsLocks) return refuse(answer('busy', { reason: 'stuck' }));
     if (!request.mayWait) return refuse(answer('busy'));

@@ -35,6 +35,8 @@ const SURE_BYTES = 1024 * 1024;
 
 /** Election timeouts for which a release waits for locks. */
 const DRAIN_ELECTIONS = 2;
+/** Election timeouts after which a batch no longer waits for transactions that earlier ones overtook. */
+const YIELD_ELECTIONS = 2;
 const NO_KEYS: Buffer = Buffer.alloc(0);
 const NOT_HOLDER = new ErrorReply('ERR the target knows a later holder of these slots');
 
@@ -143,7 +145,7 @@ export class Transfer {
     const { offset, replica } = this.#setup;
     if (this.#isAskingTime) return;
     if (this.#phase === 'copying' && (this.#hasCaughtUp || (isLate && this.#stored > 0))) {
-      if (inFlight === 0 && this.#isUnlocked()) this.#release();
+      if (inFlight === 0 && !this.#yields() && this.#isUnlocked()) this.#release();
     } else if (this.#isTargetFit && offset.isFresh(replica.clock.read())) {
       if (slice === undefined) this.#setup.host.world.background.runSoon(this.#task);
       else this.#send(slice);
@@ -281,6 +283,17 @@ export class Transfer {
       }
       this.end(isError(reply) ? reply : why);
     });
+  }
+
+  /** Leaves the slots open for a transaction that an earlier batch has made start again. */
+  #yields(): boolean {
+    const { host, locks, slots } = this.#setup;
+    if (!locks.overtaken.needsAnyOf(slots)) return false;
+    if (host.now() - this.#startedAt >= YIELD_ELECTIONS * host.settings.raftElectionTimeout)
+      return false;
+    locks.draining = [];
+    this.#drainsSince = null;
+    return true;
   }
 
   /**
