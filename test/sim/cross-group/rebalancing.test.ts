@@ -40,7 +40,10 @@ for (const [words, reply] of [
     const start = s.simulation.now;
     t.equal(client.call(...words), reply);
     t.ok(s.simulation.now - start < 1500, `it took ${s.simulation.now - start} ms`);
-    t.ok(progress.moves < MOVES / 2, `${progress.moves} moves went first`);
+    const before = progress.moves;
+    t.ok(before < MOVES, `${before} moves went first`);
+    s.pass(200);
+    t.ok(progress.moves - before >= 3, `${progress.moves - before} moves followed at once`);
   });
 }
 

@@ -74,6 +74,7 @@ export function persist(
 ): void {
   const startedAt = host.now();
   let deadline = startedAt + timeout();
+  let since: number = startedAt;
   let backoff = 0;
   let moved = 0;
   /** The first of the latest refusals for a move that have left the slot map as it was. */
@@ -82,14 +83,14 @@ export function persist(
   const start = (): void => {
     // One that has had its turn queues anew, or it would take its locks again and again before all others.
     const { progressedAt = startedAt, yieldedAt = startedAt } = transaction ?? {};
-    const since = Math.max(startedAt, progressedAt, yieldedAt);
+    since = Math.max(startedAt, progressedAt, yieldedAt);
     caller.run(attempt(), principal, ended, since);
   };
   const retry = (result: Result, now: number): void => {
     counters.retries++;
     const keepsAge =
       result === SLOT_IN_MOVE && keepsItsAge(host, now - startedAt, now - (refusedAt ?? now));
-    if (keepsAge && transaction !== undefined) transaction.yieldedAt = startedAt;
+    if (keepsAge && transaction !== undefined) transaction.yieldedAt = since;
     if (result === SLOT_IN_MOVE && ++moved >= MOVED_BEFORE_REFRESH) refreshRoutes();
     if (result.kind === 'again') start();
     else {

@@ -206,11 +206,15 @@ export class LockQueue {
       order: this.waits + 1,
       isPreferred: false,
     };
+    const isBlocked = this.#isBlocked(replica, request, place);
     const hasMoved = (): boolean =>
       part !== null && !isServed(keyspace, part, slotsOfPart(keyspace, part));
-    const hasWaited = last !== undefined || (part?.head.age ?? 0) > 0;
-    if (hasWaited && hasMoved()) this.overtaken.note(request, place.since);
-    if (!this.#isBlocked(replica, request, place)) return null;
+    if (part !== null && (last !== undefined || (part.head.age ?? 0) > 0)) {
+      if (hasMoved()) this.overtaken.refused(request, place.since);
+      // A read takes no lock that would keep the slots here for its next round.
+      else if (!isBlocked && !request.isRead) this.overtaken.forget(place.since);
+    }
+    if (!isBlocked) return null;
     // It would wait for its turn only to be refused, and its entry would hold up those behind it.
     if (request.takesLock && hasMoved()) return refuse(answer('moved'));
     const isStuck = this.#isStuck(replica, request);

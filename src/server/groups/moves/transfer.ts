@@ -35,8 +35,6 @@ const SURE_BYTES = 1024 * 1024;
 
 /** Election timeouts for which a release waits for locks. */
 const DRAIN_ELECTIONS = 2;
-/** Election timeouts after which a batch no longer waits for transactions that earlier ones overtook. */
-const YIELD_ELECTIONS = 2;
 const NO_KEYS: Buffer = Buffer.alloc(0);
 const NOT_HOLDER = new ErrorReply('ERR the target knows a later holder of these slots');
 
@@ -287,10 +285,8 @@ export class Transfer {
 
   /** Leaves the slots open for a transaction that an earlier batch has made start again. */
   #yields(): boolean {
-    const { host, locks, slots } = this.#setup;
-    if (!locks.overtaken.needsAnyOf(slots)) return false;
-    if (host.now() - this.#startedAt >= YIELD_ELECTIONS * host.settings.raftElectionTimeout)
-      return false;
+    const { locks, slots } = this.#setup;
+    if (!locks.overtaken.holdsBack(slots, this.#startedAt)) return false;
     locks.draining = [];
     this.#drainsSince = null;
     return true;
