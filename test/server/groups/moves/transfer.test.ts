@@ -18,6 +18,8 @@ class Move {
   /** The target's answer to a piece with keys, if it refuses, and to the request to decline. */
   refusal = null;
   declining = 'declined';
+  /** Whether an overdue transaction needs the slots. */
+  isHeldBack = false;
   readonly #due = [];
 
   constructor(releasedAt: number | null = null) {
@@ -37,7 +39,7 @@ class Move {
       },
       store: { change: (change, done) => this.entries.push({ ...change, done }) },
       calls: { toGroup: (_, words, done) => this.#due.push(() => done(this.#answer(words))) },
-      locks: { locksAnyOf: () => false },
+      locks: { locksAnyOf: () => false, overtaken: { holdsBack: () => this.isHeldBack } },
       replica: { keyspace, clock: { read: () => this.source.now }, turns: { request: () => {} } },
       source: 'a',
       target: 'b',
@@ -97,6 +99,13 @@ t.test(
     t.same([move.holders, move.end, move.commit().end], [['b'], null, 'moved']);
   },
 );
+
+t.test('the release waits for an overdue transaction', async (t) => {
+  const move = Object.assign(new Move(), { isHeldBack: true }).run();
+  t.same(move.entries, []);
+  move.isHeldBack = false;
+  t.match(move.run().entries, [{ kind: 'release' }]);
+});
 
 t.test('a new leader copies released slots again, in full', async (t) => {
   const move = new Move(1).run();
