@@ -1,10 +1,18 @@
 import { existsSync, readdirSync } from 'node:fs';
 import t from 'tap';
-import { ALWAYS_QUICK, ISOLATED, isListed, quickSet, REWRITTEN, WAITING } from './plan.ts';
+import {
+  ALWAYS_QUICK,
+  EXCLUSIVE,
+  ISOLATED,
+  isListed,
+  quickSet,
+  REWRITTEN,
+  WAITING,
+} from './plan.ts';
 import { readCosts } from './support/runner/costs.ts';
 
 t.test('every entry names a test file or a directory', async (t) => {
-  const missing = [...ALWAYS_QUICK, ...WAITING, ...ISOLATED, ...REWRITTEN]
+  const missing = [...ALWAYS_QUICK, ...WAITING, ...EXCLUSIVE, ...ISOLATED, ...REWRITTEN]
     .map((entry) => `test/${entry.replace(/^!/, '')}${entry.endsWith('/') ? '' : '.test.ts'}`)
     .filter((place) => !existsSync(place));
   t.same(missing, []);

@@ -165,6 +165,16 @@ t.test('what a library leaves behind is ended, after the teardown', async (t) =>
   t.match(output, /^torn down$/m);
 });
 
+t.test('other waiting files start only after an exclusive one has ended', async (t) => {
+  const { code, output } = suite(t, {
+    'system/other.test.js': `console.log('other began'); ${PASSES}`,
+    'system/applications/queues/queues.test.js': `${PASSES}
+      t.teardown(() => new Promise((done) => setTimeout(() => done(console.log('queues ended')), 500)));`,
+  });
+  t.equal(code, 0);
+  t.same(output.match(/^\w+ (began|ended)$/gm), ['queues ended', 'other began']);
+});
+
 t.test(
   'a skipped test is named with its reason, and fails where none may be skipped',
   async (t) => {

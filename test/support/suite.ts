@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { withSourceLines } from '../../src/world/service/source-lines.ts';
 import {
+  EXCLUSIVE,
   ISOLATED,
   isListed,
   LINGERING,
@@ -116,14 +117,22 @@ async function work(queue: string[], isBackground: boolean, job: number): Promis
   for (const runner of shared.values()) runner.end();
 }
 
+async function workInParallel(queue: string[], isBackground: boolean): Promise<void> {
+  const jobs = Array.from({ length: Number(values.jobs) });
+  await Promise.all(jobs.map((_, job) => work(queue, isBackground, job)));
+}
+
+async function runWaiting(waiting: readonly string[]): Promise<void> {
+  const exclusive = waiting.filter((file) => isListed(EXCLUSIVE, file));
+  const others = waiting.filter((file) => !isListed(EXCLUSIVE, file));
+  await work(exclusive, false, 0);
+  await workInParallel(others, false);
+}
+
 async function runAll(some: readonly string[]): Promise<void> {
   const waiting = some.filter((file) => isListed(WAITING, file));
   const computing = some.filter((file) => !isListed(WAITING, file));
-  const hasWaiting = waiting.length > 0;
-  const jobs = Array.from({ length: Number(values.jobs) });
-  await Promise.all(
-    jobs.flatMap((_, i) => [work(waiting, false, i), work(computing, hasWaiting, i)]),
-  );
+  await Promise.all([runWaiting(waiting), workInParallel(computing, waiting.length > 0)]);
 }
 
 function count({ passed, failed, skips, failures: reports }: Outcome): void {
