@@ -386,7 +386,7 @@ function watch(server: Server, logger: Logger): void {
     if (message.kind !== 'signal') return;
     const { signal } = message;
     tell({ kind: 'heard' });
-    if (server.isStopping) {
+    if (server.lifecycle.isStopping) {
       logger.warning(`Received ${signal} again, exiting now`);
       tell({ kind: 'ends', code: 0 });
       process.exit(0);

@@ -82,8 +82,8 @@ export interface PubSubEvents {
 
 /** What the server needs to know. Called inside a turn, never from within a call into the replica. */
 export interface ReplicaEvents extends RepairEvents {
-  /** Null: nobody collects them. */
-  readonly timings: Timings | null;
+  /** This is null unless somebody collects the durations of syncs, commits and applies. */
+  timings: Timings | null;
   /** {@link turnEnded} follows before anything else happens. */
   turnBegins(): void;
   /** The turn's messages are about to be made: later reads need a new barrier. */

@@ -22,11 +22,11 @@ export class DataPort implements PortHandler {
   readonly answersStrangers = false;
   readonly table: CommandTable;
   readonly #host: DataPortHost;
-  readonly #services: LocalServices;
+  readonly services: LocalServices;
 
   constructor(host: DataPortHost, services: LocalServices) {
     this.#host = host;
-    this.#services = services;
+    this.services = services;
     const isWitness = host.config.settings.raftWitness;
     this.table = isWitness ? witnessCommands(services.table, host.node) : services.table;
   }
@@ -42,14 +42,14 @@ export class DataPort implements PortHandler {
 
   /** The lines of these sections of INFO, and those of CLUSTER INFO. A witness has none of the latter. */
   infoFields(sections: readonly string[]): string {
-    const { node } = this.#services;
+    const { node } = this.services;
     return (
       node.info(sections) + (this.#host.config.settings.raftWitness ? '' : clusterInfoText(node))
     );
   }
 
   localContext(session: Session): ServerContext {
-    return new ServerContext(this.#services, session, false);
+    return new ServerContext(this.services, session, false);
   }
 
   subscribersElsewhere(isSecure: boolean): ErrorReply | null {

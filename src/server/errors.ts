@@ -1,4 +1,7 @@
+import { AssertionError } from '../base/assert.ts';
+import type { Logger } from '../base/logger.ts';
 import { OUTAGE_TEXTS, TRANSFERRING_TEXT } from '../base/protocol-texts.ts';
+import { Overspent } from '../budget/budget.ts';
 import { EncodedReply, ErrorReply } from '../resp/reply.ts';
 
 /** Why a node cannot serve a command now. */
@@ -40,3 +43,11 @@ export const READER_NEEDS_LEVEL: ErrorReply = new ErrorReply(
 export const READER_CANNOT_LEAD: ErrorReply = new ErrorReply(
   'ERR this node is a reader, and cannot lead. Send the command to a voter',
 );
+
+/** Returns the reply to a command that has thrown. A failed assertion is thrown again, and stops the node. */
+export function replyToBug(logger: Logger, command: string, error: unknown): ErrorReply {
+  if (error instanceof Overspent) return error.reply;
+  if (error instanceof AssertionError) throw error;
+  logger.bug(`the command ${command}`, error);
+  return new ErrorReply('ERR internal error, see the log of this node');
+}

@@ -1,13 +1,12 @@
-import type { CommandTable } from '../commands/command-table.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { Access } from './access/access.ts';
 import type { Groups } from './groups/groups.ts';
 import { mayRestartEmpty } from './groups/leaving.ts';
 import type { Listeners } from './listeners.ts';
 import { closeFiles } from './local/close-files.ts';
-import type { Shutdown } from './local/shutdown.ts';
+import { Shutdown, type ShutdownHost } from './local/shutdown.ts';
 import type { CopyGuard } from './node/copies/copy-guard.ts';
-import type { Shared } from './node/shared.ts';
+import type { ServerEnd } from './node/shared.ts';
 import type { Output } from './session/output.ts';
 import type { Witnesses } from './witness/witnesses.ts';
 
@@ -19,8 +18,7 @@ export interface ServerExits {
   readonly restart?: (why: 'removed' | 'repair') => void;
 }
 
-interface LifecycleHost extends Shared {
-  readonly table: CommandTable;
+interface LifecycleHost extends ShutdownHost {
   readonly access: Access;
   readonly listeners: Listeners;
   readonly copies: CopyGuard;
@@ -32,9 +30,9 @@ interface LifecycleHost extends Shared {
  * Starts a server and ends it. {@link Shutdown} decides when it stops. This remembers why, and so what
  * follows once the files are closed: an exit, with which code, or another server in its place.
  */
-export class Lifecycle {
+export class Lifecycle implements ServerEnd {
   readonly #host: LifecycleHost;
-  readonly #shutdown: Shutdown;
+  readonly shutdown: Shutdown;
   readonly #output: Output;
   readonly #exits: ServerExits;
   #whyUnfit: string | undefined;
@@ -42,9 +40,9 @@ export class Lifecycle {
   /** It has started, and has not said yet that it is ready. */
   #isLoading = false;
 
-  constructor(host: LifecycleHost, shutdown: Shutdown, output: Output, exits: ServerExits) {
+  constructor(host: LifecycleHost, output: Output, exits: ServerExits) {
     this.#host = host;
-    this.#shutdown = shutdown;
+    this.shutdown = new Shutdown(host, (archive) => this.#close(archive));
     this.#output = output;
     this.#exits = exits;
     host.events.turnEnded.add(() => this.#announceIfLoaded());
@@ -93,7 +91,7 @@ export class Lifecycle {
   }
 
   #announceIfLoaded(): void {
-    if (!this.#isLoading || this.#shutdown.isUnderWay) return;
+    if (!this.#isLoading || this.isStopping) return;
     const { node, logger, listeners, events } = this.#host;
     if (node.replica === null ? node.isAboutToInit : this.#loadsByItself(node.replica)) return;
     this.#isLoading = false;
@@ -117,9 +115,12 @@ export class Lifecycle {
     return isAlone && applied < (space.isStuck ? Math.min(end, raft.commit) : end);
   }
 
-  /** Whether this node would go on as an empty server if it were removed now. */
+  get isStopping(): boolean {
+    return this.shutdown.isUnderWay;
+  }
+
   get restartsEmpty(): boolean {
-    return !this.#shutdown.isUnderWay && mayRestartEmpty(this.#host.config, this.#host.access);
+    return !this.isStopping && mayRestartEmpty(this.#host.config, this.#host.access);
   }
 
   /** This node is no longer a member: archives its files, and stops or restarts empty. */
@@ -128,25 +129,25 @@ export class Lifecycle {
     const next = this.#restarts ? 'restarting empty' : 'stopping';
     this.#host.logger.warning(`This node was removed from the cluster: ${next}`);
     this.#host.groups.admin.left();
-    this.#shutdown.finish(true);
+    this.shutdown.finish(true);
   }
 
   /** Stops at once, with exit code 1. */
   unfit(why: string): void {
     this.#host.logger.warning(why);
     this.#whyUnfit ??= why;
-    this.#shutdown.finish(false);
+    this.shutdown.finish(false);
   }
 
   /** Stops at once. Unless a shutdown was under way, another server follows, whose start repairs files. */
   reopen(why: string): void {
     this.#host.logger.warning(why);
-    this.#restarts = !this.#shutdown.isUnderWay;
-    this.#shutdown.finish(false);
+    this.#restarts = !this.isStopping;
+    this.shutdown.finish(false);
   }
 
   /** The last step of every stop: sends finished replies, then closes connections and files. */
-  close(archive: boolean): void {
+  #close(archive: boolean): void {
     const { events, clients } = this.#host;
     this.#output.flush();
     events.closing.emit();

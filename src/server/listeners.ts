@@ -18,17 +18,12 @@ const PROTECTED = new ErrorReply(
     "interface are accepted. Set a password (requirepass), or allow others with 'protected-mode no'.",
 );
 
-interface ListenersHost extends Shared, ConnectionHost {
-  readonly config: Shared['config'];
-  readonly settings: Shared['settings'];
-  readonly clients: Shared['clients'];
-  readonly statistics: Shared['statistics'];
-  /** Clients may do something without a password. */
-  readonly isOpen: boolean;
+interface ListenersHost extends Shared {
+  readonly sessions: ConnectionHost;
+  readonly access: { readonly isOpen: boolean };
   readonly dataPort: PortHandler;
   readonly sentinel: PortHandler;
   readonly standalone: PortHandler;
-  accepted(connection: Connection): void;
 }
 
 /** An address to listen on, as in `bind`. */
@@ -150,9 +145,9 @@ export class Listeners {
   }
 
   #warnIfOpen(): void {
-    const { settings, logger, isOpen } = this.#server;
+    const { settings, logger, access } = this.#server;
     const needsCertificate = settings.port === 0 && settings.tlsAuthClients === 'yes';
-    if (!isOpen || this.#isProtected || needsCertificate) return;
+    if (!access.isOpen || this.#isProtected || needsCertificate) return;
     logger.warning(
       `no password is set (requirepass): anyone who reaches port ${settings.port || settings.tlsPort} from another ` +
         'machine can read and write everything',
@@ -207,9 +202,11 @@ export class Listeners {
     const place = server.clients.makePlace(settings.maxclients);
     if (place === 'none') return this.#refuse(socket, MAX_CLIENTS);
     if (settings.tcpKeepalive > 0) socket.setKeepAlive(settings.tcpKeepalive);
-    const connection = new Connection(server, socket, port);
+    const connection = new Connection(server.sessions, socket, port);
     connection.session.isSurplus = place === 'reserved';
-    server.accepted(connection);
+    server.statistics.connections++;
+    server.world.meter?.addConnection('accepted');
+    server.clients.add(connection);
     return connection;
   }
 
@@ -232,7 +229,7 @@ export class Listeners {
 
   /** Whether protected mode keeps a client on this host out. */
   isProtectedFrom(host: string): boolean {
-    const lets = !this.#server.isOpen || !this.#isProtected;
+    const lets = !this.#server.access.isOpen || !this.#isProtected;
     return !lets && !isLoopback(host) && !host.startsWith('/');
   }
 

@@ -1,60 +1,186 @@
-import type { LogIndex } from '../base/ids.ts';
+import { type LogIndex, type MonotonicMs, NO_INDEX, type Term } from '../base/ids.ts';
 import type { UnblockHow } from '../replica/entry.ts';
-import type { ServerEvents } from './node/events.ts';
+import type { Args } from '../resp/args.ts';
+import type { Reply } from '../resp/reply.ts';
+import type { Access } from './access/access.ts';
+import type { DataPort } from './data-port.ts';
+import type { Dispatcher } from './dispatch/dispatch.ts';
+import type { NodeFacts } from './dispatch/facts.ts';
+import type { FairTurns } from './dispatch/fair-turns.ts';
+import type { Reads } from './dispatch/reads.ts';
+import type { Returns } from './dispatch/returns.ts';
+import type { WaitingList } from './dispatch/waiting.ts';
+import type { Shared } from './node/shared.ts';
 import type { ProxyClient } from './proxy/client.ts';
+import type { ProxyServerHost } from './proxy/server.ts';
+import type { Exchange } from './pubsub/exchange.ts';
+import { clientIdBase } from './session/clients.ts';
+import type { Connection, ConnectionHost } from './session/connection.ts';
+import type { Output } from './session/output.ts';
 import type { PortHandler } from './session/port.ts';
+import type { Receiver } from './session/receiver.ts';
 import { REPLY_OF_WRITE } from './session/reply-state.ts';
-import { Session, type SessionHost, type Transport } from './session/session.ts';
+import { type PendingReply, Session, type SessionHost, type Transport } from './session/session.ts';
 
-interface SessionsHost extends SessionHost {
-  readonly events: ServerEvents;
+interface SessionsHost extends Shared {
+  readonly waiting: WaitingList;
+  readonly facts: NodeFacts;
+  readonly access: Access;
+  readonly pubsub: Exchange;
   readonly proxy: ProxyClient;
-  /** New sessions need no login. */
-  readonly isOpen: boolean;
-  /** Sessions of other nodes' clients. */
-  readonly relayed: Set<Session>;
-  unblock(id: LogIndex, how: UnblockHow): void;
+  readonly reads: Reads;
+  readonly dispatcher: Dispatcher;
+  readonly dataPort: DataPort;
 }
 
 /**
- * Begins and ends the sessions of clients, whether they are connected here or to another node. A client
- * that is gone must not take an element, so its wait is ended and what it was about to get is put back.
+ * Opens and closes the sessions of clients, whether they are connected here or to another node. Sessions,
+ * connections and proxy links reach the rest of the server only through this class.
  */
-export class Sessions {
+export class Sessions implements SessionHost, ConnectionHost, ProxyServerHost {
+  readonly world: Shared['world'];
+  readonly config: Shared['config'];
+  readonly settings: Shared['settings'];
+  readonly node: Shared['node'];
+  readonly clients: Shared['clients'];
+  readonly statistics: Shared['statistics'];
+  readonly complain: Shared['complain'];
+  readonly later: Shared['later'];
+  readonly now: () => MonotonicMs;
+  readonly waiting: WaitingList;
+  readonly facts: NodeFacts;
+  readonly access: Access;
+  readonly pubsub: Exchange;
+  readonly fairTurns: FairTurns;
+  readonly clientIdBase: number;
+  replyHook: SessionHost['replyHook'] = null;
   readonly #host: SessionsHost;
+  readonly #output: Output;
+  readonly #returns: Returns;
   #nextId = 1;
 
-  constructor(host: SessionsHost) {
+  constructor(host: SessionsHost, output: Output, fairTurns: FairTurns, returns: Returns) {
+    this.world = host.world;
+    this.config = host.config;
+    this.settings = host.settings;
+    this.node = host.node;
+    this.clients = host.clients;
+    this.statistics = host.statistics;
+    this.complain = host.complain;
+    this.later = host.later;
+    this.now = host.now;
+    this.waiting = host.waiting;
+    this.facts = host.facts;
+    this.access = host.access;
+    this.pubsub = host.pubsub;
+    this.fairTurns = fairTurns;
+    this.clientIdBase = clientIdBase(host.runId);
     this.#host = host;
+    this.#output = output;
+    this.#returns = returns;
   }
 
-  open(transport: Transport, port: PortHandler): Session {
-    const host = this.#host;
-    const session = new Session({
-      id: this.#nextId++,
-      host,
-      transport,
-      port,
-      authenticated: host.isOpen,
-    });
-    if (transport.kind === 'proxy') host.relayed.add(session);
+  newSession(transport: Transport, port: PortHandler = this.#host.dataPort): Session {
+    const id = this.#nextId++;
+    const session = new Session({ id, host: this, transport, port, authenticated: this.isOpen });
+    if (transport.kind === 'proxy') this.clients.relayed.add(session);
     return session;
   }
 
-  closed(session: Session): void {
-    const host = this.#host;
-    host.relayed.delete(session);
-    if (session.blockedOn?.state === REPLY_OF_WRITE)
-      host.unblock(session.blockedOn.index, 'interrupted');
-    if (session.unsent !== null) host.putBack(session.unsent.pending, session.unsent.reply);
+  closed(connection: Connection): void {
+    this.clients.remove(connection);
+    this.sessionClosed(connection.session);
+  }
+
+  /** A client that is gone must not take an element, so its wait ends and its unsent element is requeued. */
+  sessionClosed(session: Session): void {
+    const { blockedOn, unsent } = session;
+    this.clients.relayed.delete(session);
+    if (blockedOn?.state === REPLY_OF_WRITE) this.unblock(blockedOn.index, 'interrupted');
+    if (unsent !== null) this.putBack(unsent.pending, unsent.reply);
     session.unsent = null;
-    host.events.sessionClosed.emit(session);
+    this.#host.events.sessionClosed.emit(session);
   }
 
   /** Ends the session's blocking command: through this node's log, or at the node it was proxied to. */
   endBlocked(session: Session): void {
-    const { blockedOn: blocked } = session;
-    if (blocked?.state === REPLY_OF_WRITE) this.#host.unblock(blocked.index, 'interrupted');
+    const { blockedOn } = session;
+    if (blockedOn?.state === REPLY_OF_WRITE) this.unblock(blockedOn.index, 'interrupted');
     else this.#host.proxy.unblock(session, 'hung-up');
+  }
+
+  unblock(id: LogIndex, how: UnblockHow): void {
+    this.node.replica?.blocked.end(id, how);
+  }
+
+  putBack(pending: PendingReply, reply: Reply): void {
+    this.#returns.put(pending, reply);
+  }
+
+  get returning(): number {
+    return this.#returns.count;
+  }
+
+  dispatch(session: Session, args: Args): void {
+    this.#host.dispatcher.dispatch(session, args);
+  }
+
+  dispatchOwn(session: Session, args: Args, receiver: Receiver): void {
+    this.#host.dispatcher.runOwn(session, args, receiver);
+  }
+
+  noteInput(session: Session): ReturnType<ConnectionHost['noteInput']> {
+    const turns = this.node.replica?.turns;
+    turns?.noteInput(session.id, session.pending);
+    return turns?.hasLoneClient === true ? turns : null;
+  }
+
+  readIsReady(pending: PendingReply): boolean {
+    return this.#host.reads.isReady(pending);
+  }
+
+  runRead(pending: PendingReply, asView = false): Reply {
+    const { observer } = this.statistics;
+    observer.enter(pending, NO_INDEX, false);
+    const reply = this.#host.reads.run(pending, asView);
+    observer.leave();
+    return reply;
+  }
+
+  runForced({ command, request, session }: PendingReply): Reply {
+    return this.#host.dataPort.services.run(session, { command, args: request as Args });
+  }
+
+  dirty(session: Session): void {
+    this.#output.add(session);
+  }
+
+  replied(pending: PendingReply, bytes: number): void {
+    this.statistics.observer.large.replied(pending, bytes);
+  }
+
+  countError(reply: Reply): void {
+    this.statistics.countError(reply);
+  }
+
+  identify(session: Session, name: string): void {
+    this.access.identify(session, name);
+  }
+
+  leads(term: Term): boolean {
+    const { replica } = this.node;
+    return replica?.isLeader === true && replica.raft.term === term;
+  }
+
+  get applied(): LogIndex {
+    return this.node.replica?.applied ?? NO_INDEX;
+  }
+
+  get isOpen(): boolean {
+    return this.access.isOpen;
+  }
+
+  get isStopping(): boolean {
+    return this.#host.lifecycle.isStopping;
   }
 }

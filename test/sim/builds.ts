@@ -34,5 +34,17 @@ const MODULES: readonly string[] = [
 /** `checkout` must have been built, as by `make previous`. */
 export async function loadBuild(checkout: string): Promise<Build> {
   const urls = MODULES.map((name) => pathToFileURL(path.resolve(checkout, `dist/src/${name}.js`)));
-  return Object.assign({}, ...(await Promise.all(urls.map(({ href }) => import(href)))));
+  const build = Object.assign({}, ...(await Promise.all(urls.map(({ href }) => import(href)))));
+  return 'dispatch' in build.Server.prototype ? { ...build, Server: adapted(build) } : build;
+}
+
+/** Gives the server of a release up to 0.4 the names under which the checks look for its parts. */
+function adapted({ Server }) {
+  return class extends Server {
+    constructor(setup) {
+      super(setup);
+      Object.assign(this, { lifecycle: this, sessions: this });
+      this.clients.relayed = this.relayed;
+    }
+  };
 }

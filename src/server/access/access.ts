@@ -57,8 +57,6 @@ interface AccessHost extends Pick<Shared, 'own'> {
   readonly clients: Clients;
   readonly node: Node;
   readonly startedAt: number;
-  /** Clients of other nodes. */
-  readonly relayed: ReadonlySet<Session>;
   complain(text: string): void;
 }
 

@@ -15,7 +15,6 @@ const LISTENING = ['channel', 'pattern', 'shard'] as const;
 interface RevocationHost {
   readonly clients: Clients;
   readonly node: Node;
-  readonly relayed: ReadonlySet<Session>;
 }
 
 interface UsersChange {
@@ -32,7 +31,7 @@ interface UsersChange {
 
 /** Ends the connections, logins and waits that the users no longer allow. */
 export function revokeSessions(
-  { clients, node, relayed }: RevocationHost,
+  { clients, node }: RevocationHost,
   { users, keyspace, gone, keepsLogins, assumed }: UsersChange,
 ): void {
   for (const { session } of [...(keepsLogins ? clients.engaged() : clients.all())]) {
@@ -44,7 +43,7 @@ export function revokeSessions(
     const mayStay = user !== undefined && !isGone && !isOther && mayWait(user, session);
     if (!mayStay || !mayListen(user, session)) end(clients, session);
   }
-  for (const session of relayed) {
+  for (const session of clients.relayed) {
     if (session.blockedOn === null || session.isNode) continue;
     if (mayWait(users.get(session.user) ?? NOBODY, session)) continue;
     node.replica?.blocked.end(session.blockedOn.index, 'error');

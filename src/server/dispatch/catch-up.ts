@@ -54,10 +54,8 @@ export class CatchUp {
 
   /** No client may notice that a follower has paced its entries after a start. */
   holdsForSlowStart(session: Session, args: Args, replica: Replica): boolean {
-    const { slowStart } = replica;
-    const isOver = (): boolean => replica.applied >= slowStart.delayedUntil;
-    if (isOver()) return false;
     if (session.transport.kind !== 'socket' || lastWait(session) !== undefined) return false;
+    const isOver = (): boolean => replica.applied >= replica.slowStart.delayedUntil;
     replica.awaitCommits();
     const hasExpired = (waited: number): boolean => waited >= MAX_SLOW_START_WAIT;
     return this.#host.waiting.hold(session, args, {

@@ -17,14 +17,14 @@ import { CROSS_SLOT } from '../../commands/slots/errors.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
-import { isForeignCommand } from '../../resp/foreign.ts';
+import { FOREIGN_COMMAND, isForeignCommand } from '../../resp/foreign.ts';
 import { ErrorReply, isError, QUEUED, type Reply } from '../../resp/reply.ts';
 import { SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import { NOT_SENT } from '../errors.ts';
 import type { ServerEvents } from '../node/events.ts';
 import type { OwnCommands } from '../node/own-commands.ts';
 import { redirect } from '../node/redirect.ts';
-import type { AdvancingTime } from '../node/shared.ts';
+import type { AdvancingTime, Shared } from '../node/shared.ts';
 import { decodeCommand } from '../observe/carried.ts';
 import type { StalenessBound } from '../policy/staleness.ts';
 import type { ProxyClient } from '../proxy/client.ts';
@@ -37,19 +37,19 @@ import { Indexer, lacksIndex } from '../search/indexer.ts';
 import { Explicit, Internal, ownCommand } from '../session/internal.ts';
 import type { Receiver } from '../session/receiver.ts';
 import type { PendingReply, Session } from '../session/session.ts';
-import { isOfOperator, outageIn } from '../session/standalone-errors.ts';
+import { isOfOperator } from '../session/standalone-errors.ts';
 import { NOT_IN_TRANSACTION } from '../session/transaction.ts';
 import {
   AFTER_EARLIER_COMMANDS,
   EARLIER_COMMANDS,
   isForCluster,
   lastWait,
-  outageWait,
   type Wait,
 } from '../session/wait.ts';
-import type { CatchUp } from './catch-up.ts';
+import { CatchUp } from './catch-up.ts';
 import type { Demotion } from './demotion.ts';
 import type { NodeFacts } from './facts.ts';
+import type { FairTurns } from './fair-turns.ts';
 import { FollowerReads } from './follower-reads.ts';
 import { allGates, awaitsEarlier, internalGates } from './gates.ts';
 import { Pause } from './pause.ts';
@@ -60,12 +60,11 @@ import { Router, type RouterHost } from './router.ts';
 import { needsAllGroups } from './slot-routes.ts';
 import type { Task } from './task.ts';
 import { TaskMaker } from './task-maker.ts';
-import type { WaitingList } from './waiting.ts';
+import { type WaitingList, waitInsteadOf } from './waiting.ts';
 import type { WriteBackpressure } from './write-backpressure.ts';
 import { Writes, type WritesHost } from './writes.ts';
 
 export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
-  readonly catchUp: CatchUp;
   readonly staleness: StalenessBound;
   readonly time: AdvancingTime;
   readonly pubsub: Exchange;
@@ -81,8 +80,8 @@ export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
   readonly access: PlannerHost['access'] &
     WritesHost['access'] & { refuseLate(pending: PendingReply, args: Args): ErrorReply | null };
   later(work: () => void): void;
-  /** The client does not speak the protocol: closes the connection. */
-  notClient(session: Session): void;
+  readonly clients: Shared['clients'];
+  readonly statistics: Shared['statistics'];
 }
 
 const NOW_SHARDED = new ErrorReply(`TRYAGAIN ${OUTAGE_TEXTS.nowSharded} sharded`);
@@ -94,6 +93,7 @@ const NEVER_FORCED: readonly CommandFlag[] = ['admin', 'module', 'no_auth', 'wri
 export class Dispatcher {
   readonly #host: DispatchHost;
   readonly #router: Router;
+  readonly #catchUp: CatchUp;
   readonly #planner: ScriptPlanner;
   readonly #admission: ScriptAdmission;
   readonly #writes: Writes;
@@ -102,12 +102,13 @@ export class Dispatcher {
   readonly #indexer: Indexer;
   readonly pause: Pause;
 
-  constructor(host: DispatchHost) {
+  constructor(host: DispatchHost, fairTurns: FairTurns) {
     this.#host = host;
+    this.#catchUp = new CatchUp(host);
     this.#tasks = new TaskMaker(host);
     this.#followerReads = new FollowerReads(host, this.#tasks);
     this.#indexer = new Indexer(host);
-    this.#router = new Router(host);
+    this.#router = new Router(host, fairTurns);
     this.#planner = new ScriptPlanner(host);
     this.#admission = new ScriptAdmission(host);
     this.#writes = new Writes(host, this.#planner, this.#admission);
@@ -115,6 +116,16 @@ export class Dispatcher {
   }
 
   dispatch(session: Session, args: Args): void {
+    const { statistics, node } = this.#host;
+    if (lastWait(session) === undefined) statistics.commands++;
+    const { replica } = node;
+    const isPacing = replica !== null && replica.applied < replica.slowStart.delayedUntil;
+    if (isPacing && this.#catchUp.holdsForSlowStart(session, args, replica)) return;
+    this.#dispatch(session, args);
+    if (session.isMonitor) statistics.observer.monitors.dispatched(session);
+  }
+
+  #dispatch(session: Session, args: Args): void {
     if (session.isExecuting) {
       this.#holds(session, args, EARLIER_COMMANDS);
       return;
@@ -171,18 +182,18 @@ export class Dispatcher {
   #unresolved(session: Session, error: ErrorReply, args: Args): void {
     const wait = error instanceof LevelError ? this.#host.held.forLevel() : null;
     if (this.#holds(session, args, wait)) return;
-    if (isForeignCommand(args)) this.#host.notClient(session);
+    if (isForeignCommand(args)) this.#host.clients.get(session.id)?.fail(FOREIGN_COMMAND);
     else this.#refused(session, wait?.error ?? error);
   }
 
   #waitOfLocal(session: Session, command: LocalCommand, args: Args): Wait | null {
-    const { node, held, catchUp } = this.#host;
+    const { node, held } = this.#host;
     return (
       (isAbove(command, node.level) ? held.forLevelOf(command) : null) ??
       (session.isStandalone ? this.#waitForOtherNodes(session, command, args) : null) ??
       (this.pause.isOn ? this.pause.waitFor(session, command, args) : null) ??
       (session.pending > 0 && awaitsEarlier(command) ? EARLIER_COMMANDS : null) ??
-      (session.isStandalone ? catchUp.waitFor(session, command) : null)
+      (session.isStandalone ? this.#catchUp.waitFor(session, command) : null)
     );
   }
 
@@ -332,7 +343,7 @@ export class Dispatcher {
       if (!isError(request) && onlyReads(keyspace, command, request))
         command = { ...command, kind: 'read' };
       // This node may not have applied the SCRIPT LOAD that it has just answered.
-      else if (this.#holds(session, sent, this.#host.catchUp.whileBehind(session))) return true;
+      else if (this.#holds(session, sent, this.#catchUp.whileBehind(session))) return true;
       const reply = this.pause.stops(transport, command) ? replyInPause(command, request) : null;
       if (reply !== null) {
         this.#answer(session, task, reply);
@@ -479,12 +490,6 @@ export class Dispatcher {
     if (session.pending === 1 && reads.isReady(pending)) session.replies.drain();
     else reads.wait(session);
   }
-}
-
-/** Returns a wait in place of a refusal that this client must not get, and otherwise null. */
-function waitInsteadOf(session: Session, refusal: Reply | undefined): Wait | null {
-  const outage = session.hidesOutages ? outageIn(refusal ?? null, false) : null;
-  return outage === null ? null : outageWait(outage);
 }
 
 function mayBeForced({ kind, flags, immediate }: DataCommand | LocalCommand): boolean {

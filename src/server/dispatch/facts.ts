@@ -28,8 +28,6 @@ interface FactsHost extends Shared, MinReplicasHost, Pick<EvictorHost, 'backpres
   readonly table: CommandTable;
   readonly access: GateFacts['access'];
   readonly groups: { readonly store: { readonly isAwaited: boolean } };
-  /** Clients of other nodes. */
-  readonly relayed: ReadonlySet<Session>;
 }
 
 /** The conditions that decide whether this node accepts a command: memory, disk, replicas, a leader. */
@@ -127,7 +125,7 @@ export class NodeFacts implements GateFacts {
   /** A proxied client's replies count as its link's only from the end of the turn. */
   #heldByClients(): number {
     let bytes = this.#server.clients.heldBytes;
-    for (const { replies } of this.#server.relayed) bytes += replies.out.length;
+    for (const { replies } of this.#server.clients.relayed) bytes += replies.out.length;
     return bytes;
   }
 

@@ -21,6 +21,7 @@ import type { Session } from '../session/session.ts';
 import { EARLIER_COMMANDS, type Wait } from '../session/wait.ts';
 import { type FollowingGate, routeOfCopy } from './copy-routes.ts';
 import type { ElectionHold } from './election-hold.ts';
+import type { FairTurns } from './fair-turns.ts';
 import type { GateFacts } from './gates.ts';
 import type { Reads } from './reads.ts';
 import type { Route } from './route.ts';
@@ -49,15 +50,16 @@ export interface RouterHost {
   readonly replication: { readonly following: FollowingGate };
   readonly demotion: { readonly isInGrace: boolean };
   readonly backpressure: { readonly isOn: boolean; readonly wait: Wait };
-  readonly fairTurns: { holdsWrite(session: Session): boolean };
   readonly held: ElectionHold;
 }
 
 /** Decides where a dataset command goes. It sends, holds and answers nothing itself. */
 export class Router {
   readonly #host: RouterHost;
+  readonly #fairTurns: FairTurns;
 
-  constructor(host: RouterHost) {
+  constructor(host: RouterHost, fairTurns: FairTurns) {
+    this.#fairTurns = fairTurns;
     this.#host = host;
   }
 
@@ -124,7 +126,7 @@ export class Router {
     // The proxy ends such a pop, as it does on any other node.
     if (waits && session.hidesOutages && overduePop(command, args, session.heldFor) !== null)
       return this.#bySlot(session);
-    if (!isRead && this.#host.fairTurns.holdsWrite(session)) return EARLIER_COMMANDS;
+    if (!isRead && this.#fairTurns.holdsWrite(session)) return EARLIER_COMMANDS;
     if (!isRead) return backpressure.isOn && facts.logRefusal === null ? backpressure.wait : HERE;
     if (replica.raft.acceptsProposals || replica.space.isStuck) return HERE;
     const needsEntry = command.kind !== 'local' && reads.needsTime(command, args, session.db);

@@ -1,9 +1,17 @@
 import { assert } from '../../base/assert.ts';
 import type { Args } from '../../resp/args.ts';
+import type { Reply } from '../../resp/reply.ts';
 import type { Timer, World } from '../../world/world.ts';
 import type { ServerEvents } from '../node/events.ts';
 import type { Session } from '../session/session.ts';
-import { isForCluster, type Wait, type Waiter, type WaitReason } from '../session/wait.ts';
+import { outageIn } from '../session/standalone-errors.ts';
+import {
+  isForCluster,
+  outageWait,
+  type Wait,
+  type Waiter,
+  type WaitReason,
+} from '../session/wait.ts';
 
 /** Milliseconds between two checks of the deadlines. Events, not this timer, end waits that succeed. */
 const CHECK_INTERVAL = 50;
@@ -129,4 +137,10 @@ export class WaitingList {
 function hasExpired(session: Session, wait: Wait, waited: number): boolean {
   if (wait.hasExpired?.(waited) !== true) return false;
   return !isForCluster(wait) || session.remote !== null || waited >= session.outageHold;
+}
+
+/** Returns a wait in place of a refusal that this client must not get, and otherwise null. */
+export function waitInsteadOf(session: Session, refusal: Reply | undefined): Wait | null {
+  const outage = session.hidesOutages ? outageIn(refusal ?? null, false) : null;
+  return outage === null ? null : outageWait(outage);
 }

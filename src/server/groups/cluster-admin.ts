@@ -165,7 +165,7 @@ export class GroupAdmin implements ClusterAdmin {
       done(new ErrorReply("ERR Can't replicate myself"));
     else if (replica === null ? state !== 'uninitialized' : this.#leadsSlots(replica))
       done(NOT_EMPTY);
-    else if (replica !== null && !this.#host.restartsEmpty) done(CANNOT_RESTART);
+    else if (replica !== null && !this.#host.lifecycle.restartsEmpty) done(CANNOT_RESTART);
     else {
       calls.toGroup(group.id, ['RAFT.SLOTS', 'FOUND', group.id], (founded) => {
         if (isError(founded)) done(founded);
@@ -279,7 +279,7 @@ export class GroupAdmin implements ClusterAdmin {
   /** Removes a member, after its client has been answered. */
   #leave(id: number, options: readonly string[] = [], attempts: number = LEAVE_ATTEMPTS): void {
     this.#toLeader(['RAFT.SLOTS', 'LEAVE', String(id), ...options], (reply) => {
-      if (!isError(reply) || this.#host.isStopping) return;
+      if (!isError(reply) || this.#host.lifecycle.isStopping) return;
       if (isTransient(reply) && attempts > 1) {
         this.#leave(id, options, attempts - 1);
         return;
@@ -300,7 +300,7 @@ export class GroupAdmin implements ClusterAdmin {
       return;
     }
     const { waits, calls } = this.#parts;
-    const { restartsEmpty } = this.#host;
+    const { restartsEmpty } = this.#host.lifecycle;
     const leave = (hasLeader: boolean): void => {
       if (!hasLeader) done(NO_LEADER);
       else if (this.#leadsSlots(replica) && !(restartsEmpty && isEmpty(replica))) done(HAS_SLOTS);

@@ -8,7 +8,7 @@ import type { ErrorReply, Reply } from '../../resp/reply.ts';
 import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import type { Alarm } from '../../status/types.ts';
-import type { Session } from '../session/session.ts';
+import type { Session, SessionHost } from '../session/session.ts';
 import { Calls } from './calls/calls.ts';
 import { Channels } from './channels/channels.ts';
 import { Claims } from './claims.ts';
@@ -100,6 +100,7 @@ export class Groups implements LocalGroups {
   readonly shardGroups: ShardGroups;
   readonly migrations: Migrations;
   readonly suggestions: Suggestions = new Suggestions();
+  readonly replyHook: SessionHost['replyHook'];
   readonly #channels: Channels;
   readonly #usesWatches = (): boolean => this.#channels.usesWatches;
   readonly #gossip: Gossip;
@@ -159,7 +160,7 @@ export class Groups implements LocalGroups {
     const shardGroups = new ShardGroups(host, { store, calls, founding, waits });
     this.shardGroups = shardGroups;
     this.migrations = new Migrations(host, { shardGroups, definitions, policy });
-    host.replyHook = (pending, reply) =>
+    this.replyHook = (pending, reply) =>
       (pending.isPatient && policy.resumes(pending, reply)) ||
       (definitions.isComplete && definitions.delays(pending, reply));
     this.#watchKeys(host);
@@ -262,7 +263,7 @@ export class Groups implements LocalGroups {
       isAwaited: this.isAwaited,
       isReplayingAlone: this.store.isReplayingAlone,
       backupSet: awaitedSet(replica),
-      restartsEmpty: this.#host.restartsEmpty,
+      restartsEmpty: this.#host.lifecycle.restartsEmpty,
       status: this.#host.status.read(),
     });
     // A reply is a byte string, and an error's text may be Unicode.

@@ -1,6 +1,4 @@
-import type { CommandTable } from '../../commands/command-table.ts';
 import type { HostPort, RaftAdmin } from '../../commands/local.ts';
-import type { Place } from '../../config/address.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { ErrorReply, Reply } from '../../resp/reply.ts';
 import type { Access } from '../access/access.ts';
@@ -11,17 +9,13 @@ import type { Shared } from '../node/shared.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import type { ProxyLinks } from '../proxy/links.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
-import type { Connection } from '../session/connection.ts';
 import type { WaitsHost } from '../session/end-waits.ts';
-import type { Session, SessionHost } from '../session/session.ts';
 
 export type Done = (reply: Reply) => void;
 
 /** What the parts that deal with other groups need of their server. */
 export interface GroupsHost extends Shared, WaitsHost {
   readonly copies: CopyGuard;
-  readonly table: CommandTable;
-  address(): Place;
   readonly facts: {
     readonly growthRefusal: ErrorReply | null;
     readonly evictor: { readonly limit: number; readonly used: number };
@@ -35,20 +29,11 @@ export interface GroupsHost extends Shared, WaitsHost {
     readonly hosted: { all(): readonly { readonly node: Node | undefined }[] };
   };
   readonly replication: { readonly replicas: { openAhead(leader: Replica): void } };
-  replyHook: SessionHost['replyHook'];
   readonly pubsub: Exchange;
   readonly status: { read(): object };
   readonly access: Pick<Access, 'acknowledge' | 'refresh' | 'isForAll'>;
   readonly dispatcher: { readonly pause: { drain(milliseconds: number): void } };
-  later(callback: () => void): void;
   readonly reads: { runWaiting(isWanted: (slot: number) => boolean): void };
   readonly proxy: ProxyClient;
   readonly proxyLinks: ProxyLinks;
-  connectionOf(session: Session): Connection | undefined;
-  sessionClosed(session: Session): void;
-  forgetClient(connection: Connection): void;
-  /** This node is no longer a member: it archives its files, and stops or restarts empty. */
-  removed(): void;
-  readonly restartsEmpty: boolean;
-  readonly isStopping: boolean;
 }

@@ -152,7 +152,7 @@ export class Leaving {
         );
       }
       done(OK);
-      this.#host.removed();
+      this.#host.lifecycle.removed();
     };
     // A host deletes its witness only if the group tells it to.
     waits.until(hasNoWitness, calls.timeout / 2, () =>

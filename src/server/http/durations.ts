@@ -35,7 +35,7 @@ export class Durations {
   #last = 0;
 
   constructor(server: HttpHost) {
-    server.timings = {
+    server.node.events.timings = {
       synced: (microseconds) => this.fsync.observe(microseconds / 1e6),
       applied: (microseconds) => this.apply.observe(microseconds / 1e6),
       turnEnded: (raft) => this.#turnEnded(raft),

@@ -1,5 +1,3 @@
-import type { CommandTable } from '../../commands/command-table.ts';
-import type { Timings } from '../../replica/replica-setup.ts';
 import type { Socket, SocketEvents } from '../../world/world.ts';
 import type { Access } from '../access/access.ts';
 import type { NodeFacts } from '../dispatch/facts.ts';
@@ -26,13 +24,11 @@ export interface HttpHost extends Shared {
   readonly facts: NodeFacts;
   readonly groups: Groups;
   readonly saving: Saving;
-  readonly table: CommandTable;
   readonly listeners: {
     readonly hosts: readonly { readonly host: string; readonly isOptional: boolean }[];
     isProtectedFrom(host: string): boolean;
     admit(socket: Socket, user: string): { events: SocketEvents; session: Session | null };
   };
   readonly standalone: { readonly nodes: AllNodes };
-  timings: Timings | null;
-  newSession(transport: Transport): Session;
+  readonly sessions: { newSession(transport: Transport): Session };
 }

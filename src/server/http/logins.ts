@@ -133,7 +133,7 @@ export class Logins {
       flush: nothing,
       close: nothing,
     };
-    const session = this.#server.newSession(transport);
+    const session = this.#server.sessions.newSession(transport);
     session.authenticated = false;
     return session;
   }

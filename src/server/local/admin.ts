@@ -188,7 +188,7 @@ export class Admin implements RaftAdmin {
     const { node, settings } = this.#server;
     const own = node.member?.self ?? settings.raftId;
     if (id !== own || id === 0) return new ErrorReply('invalid node id');
-    this.#server.removed();
+    this.#server.lifecycle.removed();
     return null;
   }
 

@@ -12,13 +12,13 @@ import {
 import type { Args } from '../../resp/args.ts';
 import { ReplyWriter } from '../../resp/encoder.ts';
 import { EncodedReply, ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import type { Shared } from '../node/shared.ts';
 import { BlockReceiver, Explicit, LoginReceiver } from '../session/internal.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import type { Session } from '../session/session.ts';
 import { PendingReply } from '../session/session.ts';
 import type { Queued } from '../session/transaction.ts';
 import { Transactions } from '../session/transactions.ts';
-import type { Statistics } from '../statistics.ts';
 import type { LocalView } from './view.ts';
 
 const NOT_IN_TRANSACTION = new ErrorReply(
@@ -26,11 +26,7 @@ const NOT_IN_TRANSACTION = new ErrorReply(
 );
 const NO_REPLY_OF_ITS_OWN = new ErrorReply('ERR command has no reply of its own');
 
-export interface ContextHost {
-  readonly statistics: Statistics;
-  touch(): void;
-  onBug(command: string, error: unknown): ErrorReply;
-}
+type ContextHost = Pick<Shared, 'statistics' | 'touch' | 'onBug'>;
 
 type RunLocal = (command: LocalCommand, context: LocalContext, args: Args) => Reply | Deferred;
 

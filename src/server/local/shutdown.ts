@@ -24,13 +24,10 @@ export interface Asker {
   readonly done: (reply: Reply) => void;
 }
 
-interface ShutdownHost extends Shared, WaitsHost {
+export interface ShutdownHost extends Shared, WaitsHost {
   readonly dispatcher: { readonly pause: Pick<Pause, 'holdForStop' | 'endHoldForStop'> };
   readonly replication: { readonly replicas: Replicas };
   readonly status: { readonly leaderReturn: { successor(replica: Replica): NodeId } };
-  /** Clients' commands that may still get a reply. */
-  readonly unanswered: number;
-  close(archive: boolean): void;
 }
 
 /**
@@ -40,6 +37,7 @@ interface ShutdownHost extends Shared, WaitsHost {
  */
 export class Shutdown {
   readonly #server: ShutdownHost;
+  readonly #close: (archive: boolean) => void;
   #state: 'running' | 'handing-over' | 'stopped' = 'running';
   #deadline: Timer | null = null;
   #drainTimer: Timer | null = null;
@@ -53,7 +51,8 @@ export class Shutdown {
   /** It does so only once, or nodes that all stop would keep passing the leadership around. */
   #hasHandedOver = false;
 
-  constructor(server: ShutdownHost) {
+  constructor(server: ShutdownHost, close: (archive: boolean) => void) {
+    this.#close = close;
     this.#server = server;
     server.events.leadershipChanged.add((replica) => this.#leadershipChanged(replica));
     server.events.transferFailed.add(() => this.#drain());
@@ -105,10 +104,23 @@ export class Shutdown {
     }
   }
 
+  /** The number of clients' commands that may still get a reply, those from other nodes included. */
+  get unanswered(): number {
+    const { waiting, clients } = this.#server;
+    let count = waiting.count('leader', 'slot-map', 'backpressure');
+    for (const { session } of clients.all()) {
+      if (!this.isAskedBy(session)) count += session.unanswered;
+      // The rest of its pipeline runs in the next turn.
+      if (session.hasHungUp && session.share.isSpent) count++;
+    }
+    for (const session of clients.relayed) count += session.unanswered;
+    return count;
+  }
+
   #timedOut(): void {
-    const { node, logger, settings, unanswered } = this.#server;
+    const { node, logger, settings } = this.#server;
     if (node.replica?.storage.isOnlyCopy !== true) {
-      if (unanswered > 0)
+      if (this.unanswered > 0)
         logger.warning(
           `Stopping after ${settings.shutdownTimeout} seconds with unanswered commands, which may not run. ` +
             'To give them more time, raise shutdown-timeout',
@@ -158,7 +170,7 @@ export class Shutdown {
     else dispatcher.pause.endHoldForStop();
     // A command that this has released may have aborted the shutdown.
     if (this.#state !== 'handing-over') return;
-    const { unanswered } = this.#server;
+    const { unanswered } = this;
     const isDrained = isOver && this.#endWaits() && unanswered === 0;
     if (isDrained && !this.#awaitsReplicas() && !node.replica?.storage.isOnlyCopy) {
       this.finish(false);
@@ -200,7 +212,7 @@ export class Shutdown {
     this.#deadline?.cancel();
     this.#successorWait?.cancel();
     this.#drainTimer?.cancel();
-    this.#server.close(archive);
+    this.#close(archive);
   }
 
   abort(): ErrorReply | null {

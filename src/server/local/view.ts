@@ -24,6 +24,7 @@ import { rewriteFile } from '../../world/rewrite-file.ts';
 import type { Access } from '../access/access.ts';
 import { CopyWaits } from '../dispatch/copies.ts';
 import type { Groups } from '../groups/groups.ts';
+import type { ServerEnd } from '../node/shared.ts';
 import { REDACTED } from '../observe/words.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import type { Session } from '../session/session.ts';
@@ -32,8 +33,7 @@ import type { Admin } from './admin.ts';
 import { clusterFacts } from './cluster-view.ts';
 import { infoText, legacyRaftInfo } from './info.ts';
 import { type InfoSource, modeOf } from './info-sections.ts';
-import type { Asker } from './shutdown.ts';
-import { NOT_STOPPED } from './shutdown.ts';
+import { NOT_STOPPED, type Shutdown } from './shutdown.ts';
 
 type Parameters = readonly (readonly [name: string, value: string])[];
 
@@ -42,8 +42,7 @@ export interface ViewHost extends InfoSource {
   readonly groups: Groups;
   readonly cursors: LocalCursors;
   readonly demotion: { roleChecked(): void };
-  shutdown(how: 'graceful' | 'now', asker: Asker | null): void;
-  abortShutdown(): ErrorReply | null;
+  readonly lifecycle: ServerEnd & { readonly shutdown: Shutdown };
 }
 
 /** This node as the local commands see it. */
@@ -283,7 +282,7 @@ export class LocalView implements LocalNode {
 
   shutdown(session: Session, mode: ShutdownMode, done: (reply: Reply) => void): void {
     const stop = (): void =>
-      this.#server.shutdown(mode.now ? 'now' : 'graceful', { session, done });
+      this.#server.lifecycle.shutdown.begin(mode.now ? 'now' : 'graceful', { session, done });
     const saved = (failure: string | null): void => {
       if (failure === null || mode.force) stop();
       else done(NOT_STOPPED);
@@ -293,7 +292,7 @@ export class LocalView implements LocalNode {
   }
 
   abortShutdown(): ErrorReply | null {
-    return this.#server.abortShutdown();
+    return this.#server.lifecycle.shutdown.abort();
   }
 }
 

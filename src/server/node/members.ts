@@ -74,8 +74,6 @@ export interface MembersHost extends Shared {
     readonly knowsUsers: boolean;
     close(): void;
   };
-  /** This node is no longer a member. */
-  removed(): void;
 }
 
 /** How a cluster begins, and how nodes join and leave: RAFT.CLUSTER and RAFT.NODE. */
@@ -183,7 +181,7 @@ export class Members {
     else if (!isUsedUp) this.#failed(isForeign ? OTHER_CLUSTER : JOIN_FAILED, done);
     else {
       this.#failed(WAS_REMOVED, done);
-      this.#server.removed();
+      this.#server.lifecycle.removed();
     }
   }
 

@@ -87,6 +87,11 @@ export class Node {
     return isLoading || this.#replica?.raft.floor ? 'loading' : this.#state;
   }
 
+  /** Whoever hears from this node's replica. */
+  get events(): NodeSetup['events'] {
+    return this.#setup.events;
+  }
+
   /** Of the log. */
   get path(): string {
     return this.#files.path;

@@ -16,9 +16,9 @@ interface RunOptions extends Partial<Identity>, Pick<Receiver, 'onOverdue'> {
   readonly principal?: Session | undefined;
 }
 
-interface OwnCommandsHost extends OwnSessionHost {
+interface OwnCommandsHost {
   readonly events: ServerEvents;
-  sessionClosed(session: Session): void;
+  readonly sessions: OwnSessionHost & { sessionClosed(session: Session): void };
   later(callback: () => void): void;
   touch(): void;
 }
@@ -57,7 +57,7 @@ export class OwnCommands {
 
   /** For commands that must keep their order. */
   borrow(): OwnSession {
-    return this.#idle.pop() ?? new OwnSession(this.#host);
+    return this.#idle.pop() ?? new OwnSession(this.#host.sessions);
   }
 
   giveBack(borrowed: OwnSession): void {
@@ -68,7 +68,7 @@ export class OwnCommands {
     if (this.#idle.length < MAX_IDLE) this.#idle.push(borrowed);
     else {
       borrowed.session.gone = true;
-      this.#host.sessionClosed(borrowed.session);
+      this.#host.sessions.sessionClosed(borrowed.session);
     }
   }
 

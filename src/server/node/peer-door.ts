@@ -60,9 +60,6 @@ interface PeerDoorHost extends Shared {
     copyGuardOf(clusterId: string, id: number): CopyGuard | undefined;
   };
   readonly status: { accept(socket: Socket, isForThisNode: boolean): Upgraded };
-  connectionOf(session: Session): Connection | undefined;
-  /** The connection belongs to a peer from now on. */
-  forgetClient(connection: Connection): void;
 }
 
 /** Lets other nodes in: RAFT.PEER, as {@link PeerHello} describes. Without a proof no link is opened. */
@@ -102,7 +99,7 @@ export class PeerDoor {
       return new ErrorReply(`ERR node id mismatch: expected ${hello.to}, this is ${replica.self}`);
     }
     const challenge = newChallenge(this.#server.world.random);
-    const security = this.#server.connectionOf(session)?.socket.security ?? null;
+    const security = this.#server.clients.get(session.id)?.socket.security ?? null;
     // Behind a proxy that decrypts, a plain greeting may arrive on an encrypted connection.
     const binding = hello.isSecure === true ? (security?.binding ?? 'none') : '';
     const greeting = { text, challenge, hello, node, binding };
@@ -150,7 +147,7 @@ export class PeerDoor {
     if (replica.roster.isGone(helloNode(hello))) return REMOVED;
     const tooOld = levelRefusal(helloNode(hello), hello.nonce, replica.levels.required);
     if (tooOld !== null) return new ErrorReply(`ERR ${tooOld}`);
-    const connection = this.#server.connectionOf(session);
+    const connection = this.#server.clients.get(session.id);
     if (connection === undefined) return NO_CONNECTION;
     if (hello.purpose === 'consensus') {
       const refusal = replica.roster.met(hello);
@@ -158,7 +155,7 @@ export class PeerDoor {
     }
     connection.session.replies.out.raw(Buffer.from('+OK\r\n', 'latin1'));
     connection.flush(connection.session);
-    this.#server.forgetClient(connection);
+    this.#server.clients.remove(connection);
     const link = this.#inboundLink(call, connection);
     const { meter } = this.#server.world;
     connection.upgrade({

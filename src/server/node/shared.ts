@@ -1,8 +1,11 @@
 import type { MonotonicMs } from '../../base/ids.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { HostPort } from '../../commands/local.ts';
+import type { CommandTable } from '../../commands/command-table.ts';
+import type { Place } from '../../config/address.ts';
 import type { Config } from '../../config/config.ts';
 import type { Settings } from '../../config/settings.ts';
+import type { ReplicaEvents } from '../../replica/replica-setup.ts';
+import type { ErrorReply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
 import type { Clients } from '../session/clients.ts';
 import type { WaitReason } from '../session/wait.ts';
@@ -23,12 +26,21 @@ export interface AdvancingTime {
   advanceTo(offset: number): void;
 }
 
-/** What the parts of a server share. Each part declares what else it needs. */
+/** The ways in which a server ends. `lifecycle.ts` implements them. */
+export interface ServerEnd extends Pick<ReplicaEvents, 'removed' | 'unfit' | 'reopen'> {
+  /** A shutdown has begun, so nothing new is proxied or started. */
+  readonly isStopping: boolean;
+  /** This node would go on as an empty server if it were removed now. */
+  readonly restartsEmpty: boolean;
+}
+
+/** What any part of a server may use. A part picks from this, and declares the other parts that it needs. */
 export interface Shared {
   readonly world: World;
   readonly config: Config;
   readonly settings: Settings;
   readonly logger: Logger;
+  readonly table: CommandTable;
   readonly events: ServerEvents;
   readonly node: Node;
   readonly time: AdvancingTime;
@@ -37,12 +49,19 @@ export interface Shared {
   readonly waiting: { wake(reason: WaitReason): void; count(...reasons: WaitReason[]): number };
   readonly own: OwnCommands;
   readonly statistics: Statistics;
+  readonly lifecycle: ServerEnd;
   readonly runId: string;
   readonly startedAt: MonotonicMs;
-  /** By the monotonic clock. */
+  /** Reads the monotonic clock. */
   now(): MonotonicMs;
-  /** Replies were written, or the node has something to do: a turn must end. */
+  /** Calls back at the end of this turn of the event loop. */
+  later(callback: () => void): void;
+  /** Requests the end of a turn, at which written replies and proxied commands are sent. */
   touch(): void;
-  /** The address at which this node says it can be reached. */
-  address(): HostPort;
+  /** Returns the address at which this node says it can be reached. */
+  address(): Place;
+  /** Logs a line about a client. The rate is limited, so that clients cannot fill the disk. */
+  complain(text: string): void;
+  /** Logs what a command has thrown, and returns the error for its client. */
+  onBug(command: string, error: unknown): ErrorReply;
 }

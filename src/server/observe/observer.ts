@@ -55,7 +55,7 @@ export interface ObserverHost {
     };
   };
   readonly access: { deniedInScript(session: Session, command: Runnable, args: Args): void };
-  countError(reply: ErrorReply): void;
+  readonly statistics: { countError(reply: ErrorReply): void };
 }
 
 /** Watches the commands that this node runs: its clients', and those in the log. */
@@ -263,7 +263,7 @@ export class Observer implements Stopwatch, LocalObserver {
   }
 
   scriptCatches(error: ErrorReply): void {
-    if (this.execution.pending !== null) this.#host.countError(error);
+    if (this.execution.pending !== null) this.#host.statistics.countError(error);
   }
 
   addDuration(microseconds: number): void {

@@ -27,9 +27,9 @@ export class ProxyLinks {
   /** The entry of the last configuration that was checked for removed nodes. */
   #checkedConfiguration: LogIndex = NO_INDEX;
 
-  constructor(host: ProxyServerHost & { readonly events: ServerEvents }) {
+  constructor(host: ProxyServerHost, events: ServerEvents) {
     this.#host = host;
-    host.events.memberTick.add((replica) => {
+    events.memberTick.add((replica) => {
       for (const link of this.#links.keys()) link.acknowledge();
       for (const link of this.#links.keys()) link.returnPaused();
       if (replica.isLeader) for (const link of this.#links.keys()) link.interruptIfSilent(replica);
@@ -37,10 +37,10 @@ export class ProxyLinks {
       this.#tellClocks(host.now());
       for (const id of this.#latest.keys()) if (replica.roster.isGone(id)) this.#latest.delete(id);
     });
-    host.events.beforeTransfer.add((replica) => {
+    events.beforeTransfer.add((replica) => {
       for (const link of this.#links.keys()) if (link.liveness.hasWithheld) link.interrupt(replica);
     });
-    host.events.turnEnded.add((replica) => this.#dropBlockedOfRemoved(replica));
+    events.turnEnded.add((replica) => this.#dropBlockedOfRemoved(replica));
   }
 
   /** A node opens a new link only after it has given up the old one. */

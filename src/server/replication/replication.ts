@@ -5,7 +5,6 @@ import { ErrorReply, isError, MapReply, OK, type Reply } from '../../resp/reply.
 import { randomDigits } from '../../world/random-digits.ts';
 import type { Timer } from '../../world/world.ts';
 import { NO_CLUSTER } from '../errors.ts';
-import type { Connection } from '../session/connection.ts';
 import { type FailoverHost, SentinelFailover } from './failover/sentinel-failover.ts';
 import type { FeedHost } from './feed/feed-entries.ts';
 import { NOT_IDLE, Replicas } from './feed/replicas.ts';
@@ -26,7 +25,6 @@ const NONE = new ErrorReply('ERR no export is in progress on this connection');
 
 export interface ReplicationHost extends FoundingLoadHost, FailoverHost, FeedHost {
   readonly facts: FoundingLoadHost['facts'] & FollowHost['facts'];
-  forgetClient(connection: Connection): void;
 }
 
 interface Export {
@@ -128,7 +126,7 @@ export class Replication implements LocalReplication {
         mark,
         sent: () => connection.socket.end(),
       });
-      this.#server.forgetClient(connection);
+      this.#server.clients.remove(connection);
       connection.upgrade(found.sender);
       found.sender.start();
     });

@@ -8,7 +8,7 @@ import { dataMembers } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { OK, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
-import { type ContextHost, LocalServices, ServerContext } from '../local/context.ts';
+import { LocalServices, ServerContext } from '../local/context.ts';
 import type { ViewHost } from '../local/view.ts';
 import { announced } from '../policy/announcements.ts';
 import { Subscriptions } from '../pubsub/subscriptions.ts';
@@ -21,8 +21,6 @@ import { SentinelView } from './view.ts';
 const ELECTION_PATIENCE = 2000;
 /** Names that programs have asked for last, besides those of `raft.sentinel-names`. */
 const MAX_ASKED_NAMES = 64;
-
-type SentinelHost = ViewHost & ContextHost;
 
 interface Place {
   readonly host: string;
@@ -47,7 +45,7 @@ export class Sentinel implements LocalSentinel, PortHandler {
     isThere: () => false,
     areAskedToo: () => false,
   });
-  readonly #host: SentinelHost;
+  readonly #host: ViewHost;
   /** Names that subscribers hear of besides {@link names}. */
   readonly asked: Set<string> = new Set();
   readonly #waiting: Set<{ readonly done: () => void; readonly timer: Timer }> = new Set();
@@ -59,7 +57,7 @@ export class Sentinel implements LocalSentinel, PortHandler {
   #isLed = true;
   #reachable: ReadonlySet<NodeId> = new Set();
 
-  constructor(host: SentinelHost) {
+  constructor(host: ViewHost) {
     this.#host = host;
     this.table = sentinelTable(this);
     this.#services = new LocalServices(host, this.table, new SentinelView(host, host.admin, this));
@@ -208,7 +206,7 @@ export class Sentinel implements LocalSentinel, PortHandler {
   }
 }
 
-function placesOf(server: SentinelHost, replica: Replica, id: NodeId): Places | null {
+function placesOf(server: ViewHost, replica: Replica, id: NodeId): Places | null {
   const member = replica.member(id);
   if (member === undefined) return null;
   const place = (isSecure: boolean): Place =>

@@ -2,6 +2,7 @@ import type { ClientFacts } from '../../commands/local.ts';
 import type { World } from '../../world/world.ts';
 import type { Connection } from './connection.ts';
 import { REPLY_OF_READ, REPLY_OF_WRITE } from './reply-state.ts';
+import type { Session } from './session.ts';
 
 /**
  * Files this process opens besides its clients: up to a thousand for the snapshot, then the log and
@@ -39,6 +40,8 @@ export function clientIdBase(runId: string): number {
  * that knows the password gets in, however many there are that do not.
  */
 export class Clients {
+  /** The sessions of the clients whose commands other nodes proxy to this one. */
+  readonly relayed: Set<Session> = new Set();
   readonly #notice: (text: string) => void;
   readonly #world: Pick<World, 'clock' | 'process'>;
   readonly #idBase: number;

@@ -3,9 +3,8 @@ import type { Session } from './session.ts';
 
 export interface WaitsHost {
   readonly clients: Clients;
-  /** The number of popped elements that are being put back. */
-  readonly returning: number;
-  endBlocked(session: Session): void;
+  /** `returning` is the number of popped elements that are being put back. */
+  readonly sessions: { readonly returning: number; endBlocked(session: Session): void };
 }
 
 /**
@@ -13,13 +12,13 @@ export interface WaitsHost {
  * handed to one just as this node stops. Call it again until it returns true.
  */
 export function endWaits(host: WaitsHost): boolean {
-  let isDone = host.returning === 0;
+  let isDone = host.sessions.returning === 0;
   for (const { session } of host.clients.all()) {
     if (session.blockedOn?.isPatient !== true) continue;
     isDone = false;
     if (session.hasHungUp) continue;
     session.hasHungUp = true;
-    host.endBlocked(session);
+    host.sessions.endBlocked(session);
   }
   return isDone;
 }

@@ -3,9 +3,9 @@ import { Postponed } from '../../commands/local.ts';
 import { setSettings } from '../../commands/policy/settings.ts';
 import { sharesMainPort } from '../../config/address.ts';
 import { type NameAndValue, setFailed } from '../../config/config.ts';
-import { ErrorReply, isError, OK } from '../../resp/reply.ts';
+import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { LOADING } from '../errors.ts';
-import type { Done, GroupsHost } from '../groups/host.ts';
+import type { Shared } from '../node/shared.ts';
 import type { SharedSettings } from '../policy/shared-settings.ts';
 import type { Session } from '../session/session.ts';
 import type { AllNodes } from './all-nodes.ts';
@@ -25,18 +25,18 @@ const OF_ONE_NODE =
 const PASSWORD_HINT =
   ', or set the password for all nodes: ACL SETUSER default resetpass >password';
 
-export interface ConfigSetHost extends GroupsHost {
-  readonly sharedSettings: SharedSettings;
-}
+type ConfigSetHost = Pick<Shared, 'world' | 'config' | 'settings' | 'node' | 'own' | 'now'>;
 
 /** CONFIG SET on the standalone port: it changes all nodes through the log, or is refused. */
 export class ConfigSet {
   readonly #host: ConfigSetHost;
   readonly #nodes: AllNodes;
+  readonly #shared: SharedSettings;
 
-  constructor(host: ConfigSetHost, nodes: AllNodes) {
+  constructor(host: ConfigSetHost, nodes: AllNodes, shared: SharedSettings) {
     this.#host = host;
     this.#nodes = nodes;
+    this.#shared = shared;
   }
 
   run(given: readonly NameAndValue[], client?: Session): ErrorReply | Postponed | null {
@@ -62,7 +62,7 @@ export class ConfigSet {
         else {
           const lags = (node.replica?.applied ?? 0) < Number(reply);
           const outcome = config.set(lags ? changes : own, state) ?? OK;
-          this.#host.sharedSettings.afterRecords(shared, () => done(outcome));
+          this.#shared.afterRecords(shared, () => done(outcome));
         }
       }),
     );
@@ -82,7 +82,7 @@ export class ConfigSet {
     changes: readonly NameAndValue[],
     deadline: number,
     client: Session | undefined,
-    done: Done,
+    done: (reply: Reply) => void,
   ): void {
     const { node, world } = this.#host;
     if ((node.replica?.keyspace.level ?? 0) > SECOND_LEVEL)

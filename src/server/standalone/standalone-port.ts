@@ -4,20 +4,19 @@ import type { Postponed } from '../../commands/local.ts';
 import type { Renames } from '../../commands/policy/renames.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
-import { type ContextHost, LocalServices, ServerContext } from '../local/context.ts';
+import { LocalServices, ServerContext } from '../local/context.ts';
 import type { ViewHost } from '../local/view.ts';
+import type { SharedSettings } from '../policy/shared-settings.ts';
 import type { CommandContext, PortHandler } from '../session/port.ts';
 import type { Session } from '../session/session.ts';
 import { AllNodes } from './all-nodes.ts';
-import { ConfigSet, type ConfigSetHost } from './config-set.ts';
+import { ConfigSet } from './config-set.ts';
 import { LeaderEffects } from './leader-effects.ts';
 import { oneGroupRefusal } from './one-group.ts';
 import { Promotion } from './promotion.ts';
 import { Redirects } from './redirects.ts';
 import { SpreadCommands } from './spread-commands.ts';
 import { StandaloneView } from './view.ts';
-
-type StandaloneHost = ViewHost & ContextHost & ConfigSetHost;
 
 /**
  * `raft.standalone-port`: the commands, users and limits of the main port, with local commands that treat the
@@ -30,14 +29,14 @@ export class StandalonePort implements PortHandler {
   readonly answersStrangers = false;
   readonly table: CommandTable;
   readonly nodes: AllNodes;
-  readonly #host: StandaloneHost;
+  readonly #host: ViewHost;
   readonly #main: PortHandler;
   readonly #services: LocalServices;
   readonly #spread: SpreadCommands;
   /** Stands for the clients of other nodes. */
   #absent: Session | null = null;
 
-  constructor(host: StandaloneHost, main: PortHandler) {
+  constructor(host: ViewHost, main: PortHandler, settings: SharedSettings) {
     const nodes = new AllNodes(host);
     const spread = new SpreadCommands(host, nodes, (args, names) => this.#runHere(args, names));
     const promotion = new Promotion(host, nodes);
@@ -48,7 +47,7 @@ export class StandalonePort implements PortHandler {
     this.#main = main;
     this.#spread = spread;
     const effects = new LeaderEffects(host, nodes);
-    const view = new StandaloneView(host, new ConfigSet(host, nodes), effects);
+    const view = new StandaloneView(host, new ConfigSet(host, nodes, settings), effects);
     this.table = main.table;
     this.#services = new LocalServices(host, main.table, view, (command, context, args) => {
       if (context.session === this.#absent)

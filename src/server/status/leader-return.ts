@@ -150,10 +150,10 @@ export class LeaderReturn {
   }
 
   #handOver(replica: Replica, id: NodeId): void {
-    const { isStopping, dispatcher, logger, settings } = this.#server;
+    const { lifecycle, dispatcher, logger, settings } = this.#server;
     // CLIENT PAUSE may hold only on this node, and would end with its leadership.
     if (
-      isStopping ||
+      lifecycle.isStopping ||
       dispatcher.pause.isOn ||
       !replica.servesReads ||
       !replica.membership.isSettled

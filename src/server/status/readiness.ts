@@ -35,11 +35,11 @@ export class Readiness {
   }
 
   read(): ServingStatus {
-    const { node, isStopping, groups, copies, settings, staleness } = this.#source;
+    const { node, lifecycle, groups, copies, settings, staleness } = this.#source;
     const is = (test: (member: Replica) => boolean): boolean =>
       node.member !== null && test(node.member);
     return {
-      isStopping,
+      isStopping: lifecycle.isStopping,
       hasLostEntries: is(({ raft }) => Boolean(raft.floor)),
       isQuarantined: groups.quarantine.refusal !== null,
       isCopy: copies.refusal !== null,

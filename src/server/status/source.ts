@@ -40,5 +40,4 @@ export interface StatusSource extends Shared {
     readonly startedAt: number;
     readonly timeline: { readonly elections: number; readonly leaderChanges: number };
   };
-  readonly isStopping: boolean;
 }

@@ -18,25 +18,13 @@ export interface CopyCheck {
 
 /** Makes the copy guard of a hosted witness. Unlike the server's own, it may end while the server goes on. */
 export function copyCheckOf(server: Shared, node: Node, reactions: Reactions): CopyCheck {
-  const { world, settings, runId, waiting } = server;
-  const host = {
-    world,
-    settings,
-    runId,
-    waiting,
-    node,
-    logger: reactions,
-    events: new ServerEvents(),
-    isStopping: false,
-    now: () => server.now(),
-    touch: () => server.touch(),
-    address: () => server.address(),
-    reopen: reactions.reopen,
-    unfit: reactions.unfit,
-  };
+  const lifecycle = { isStopping: false, reopen: reactions.reopen, unfit: reactions.unfit };
+  const events = new ServerEvents();
   const end = (): void => {
-    host.isStopping = true;
-    host.events.closing.emit();
+    lifecycle.isStopping = true;
+    events.closing.emit();
   };
-  return { guard: new CopyGuard(host), end };
+  const { world, settings, runId, waiting, now, touch, address } = server;
+  const shared = { world, settings, runId, waiting, now, touch, address };
+  return { guard: new CopyGuard({ ...shared, node, logger: reactions, events, lifecycle }), end };
 }

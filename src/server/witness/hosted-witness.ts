@@ -1,9 +1,7 @@
 import { FIRST_LEVEL, requireSupported } from '../../base/feature-level.ts';
 import { messageOf } from '../../base/message-of.ts';
-import type { CommandTable } from '../../commands/command-table.ts';
 import type { HostPort } from '../../commands/local.ts';
 import type { Settings } from '../../config/settings.ts';
-import type { ReplicaEvents } from '../../replica/replica-setup.ts';
 import type { CopyGuard } from '../node/copies/copy-guard.ts';
 import { Join } from '../node/join.ts';
 import type { Identity } from '../node/member-files.ts';
@@ -12,8 +10,7 @@ import { peerSetup } from '../node/peer-setup.ts';
 import type { Shared } from '../node/shared.ts';
 import { type CopyCheck, copyCheckOf } from './copy-check.ts';
 
-export interface WitnessHost extends Shared, Omit<ReplicaEvents, 'statistics'> {
-  readonly table: CommandTable;
+export interface WitnessHost extends Shared {
   readonly peerDoor: { closeLinksTo(node: Node): void };
 }
 
@@ -96,9 +93,9 @@ export class HostedWitness {
         this.#node.member?.rollback.alarm ? this.archive(REMOVED) : this.discard(REMOVED),
       unfit: (why: string) => this.#fail(why),
       reopen: (why: string) => this.#reopen(why),
-      warning: (text: string) => server.warning(this.#named(text)),
-      notice: (text: string) => server.notice(this.#named(text)),
-      verbose: (text: string) => server.verbose(this.#named(text)),
+      warning: (text: string) => server.node.events.warning(this.#named(text)),
+      notice: (text: string) => server.node.events.notice(this.#named(text)),
+      verbose: (text: string) => server.node.events.verbose(this.#named(text)),
     };
     const address = (): HostPort => server.address();
     const started = (): void => {};
@@ -108,7 +105,7 @@ export class HostedWitness {
       table,
       logger,
       address,
-      events: server,
+      events: server.node.events,
       hosted,
       started,
     });
@@ -152,11 +149,13 @@ export class HostedWitness {
   #refused(): void {
     this.#state = 'failed';
     const remedy = `Delete them with RAFT.NODE UNHOST ${this.clusterId}`;
-    this.#setup.server.warning(this.#named(`not started: its files are a copy. ${remedy}`));
+    this.#setup.server.node.events.warning(
+      this.#named(`not started: its files are a copy. ${remedy}`),
+    );
   }
 
   #reopen(why: string): void {
-    this.#setup.server.warning(this.#named(why));
+    this.#setup.server.node.events.warning(this.#named(why));
     this.#halt(() => {
       [this.#node, this.#copyCheck] = this.#newNode();
       this.open();
@@ -164,7 +163,7 @@ export class HostedWitness {
   }
 
   #fail(why: string): void {
-    this.#setup.server.warning(this.#named(`stopped until it joins again: ${why}`));
+    this.#setup.server.node.events.warning(this.#named(`stopped until it joins again: ${why}`));
     this.#halt(() => {
       this.#state = 'failed';
     });
@@ -193,7 +192,7 @@ export class HostedWitness {
   /** Stops it, and deletes its files: they are as large as a dataset, and nobody needs them. */
   discard(why: string, done: Done = () => {}): void {
     const { server, gone } = this.#setup;
-    server.notice(this.#named(`deleting its files: ${why}`));
+    server.node.events.notice(this.#named(`deleting its files: ${why}`));
     this.#erase((failure) => {
       if (failure === null) gone();
       done(failure);
@@ -203,7 +202,7 @@ export class HostedWitness {
   /** Stops it, and moves its files aside: they may be the last copy of its cluster's data. */
   archive(why: string): void {
     const { server, gone } = this.#setup;
-    server.notice(this.#named(`stopping: ${why}`));
+    server.node.events.notice(this.#named(`stopping: ${why}`));
     this.#halt(() => {
       try {
         this.#node.archive();
@@ -211,7 +210,7 @@ export class HostedWitness {
         gone();
       } catch (error) {
         this.#state = 'failed';
-        server.warning(this.#named(`cannot archive its files: ${messageOf(error)}`));
+        server.node.events.warning(this.#named(`cannot archive its files: ${messageOf(error)}`));
       }
     });
   }
@@ -222,7 +221,10 @@ export class HostedWitness {
         if (this.#state === 'closed') return;
         this.#state = error === null ? 'empty' : 'failed';
         if (error === null) [this.#node, this.#copyCheck] = this.#newNode();
-        else this.#setup.server.warning(this.#named(`cannot delete its files: ${error.message}`));
+        else
+          this.#setup.server.node.events.warning(
+            this.#named(`cannot delete its files: ${error.message}`),
+          );
         done(error?.message ?? null);
       }),
     );
@@ -288,7 +290,7 @@ export class HostedWitness {
       return messageOf(error);
     }
     this.#state = 'up';
-    this.#setup.server.notice(this.#named(`joined as node ${identity.nodeId}`));
+    this.#setup.server.node.events.notice(this.#named(`joined as node ${identity.nodeId}`));
     return null;
   }
 

@@ -23,7 +23,7 @@ t.test('reads whose client has gone are not kept, nor what it left unread', asyn
   if (server === null) throw new Error('the node runs');
   const session = new Session({
     id: 99,
-    host: server,
+    host: server.sessions,
     transport: NOWHERE,
     port: server.dataPort,
     authenticated: true,
@@ -51,7 +51,7 @@ t.test('a command behind reads that are given up goes on', async (t) => {
   };
   const session = new Session({
     id: 99,
-    host: server,
+    host: server.sessions,
     transport,
     port: server.dataPort,
     authenticated: true,

@@ -30,22 +30,24 @@ function routeOf(words, earlier, { isLeader = false, slots = null, settings = {}
     readIndexes: { isStalled: false },
     keyspace: { slots, level: 5, isFollowing: false },
   };
-  const router = new Router({
-    node: { replica },
-    settings,
-    reads: { isCaughtUp: true, needsTime: () => false },
-    proxy: { isFullFor: () => false },
-    groups: {
-      quarantine: { refusal: null },
-      definitions: { keepsOut: () => false },
-      policy: { proxiesSlot: () => true },
-      store: { isSharding: false },
-      founding: { isPending: false },
+  const router = new Router(
+    {
+      node: { replica },
+      settings,
+      reads: { isCaughtUp: true, needsTime: () => false },
+      proxy: { isFullFor: () => false },
+      groups: {
+        quarantine: { refusal: null },
+        definitions: { keepsOut: () => false },
+        policy: { proxiesSlot: () => true },
+        store: { isSharding: false },
+        founding: { isPending: false },
+      },
+      replication: { following: { configured: { isPending: false } } },
+      backpressure: { isOn: false },
     },
-    replication: { following: { configured: { isPending: false } } },
-    backpressure: { isOn: false },
-    fairTurns: { holdsWrite: () => false },
-  });
+    { holdsWrite: () => false },
+  );
   const session = {
     transport: { kind: 'socket' },
     mode: { proxies: 'all' },

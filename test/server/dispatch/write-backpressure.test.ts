@@ -43,10 +43,10 @@ t.test('a client that leaves while its write waits is forgotten', async (t) => {
     for (let i = 0; i < 10; i++) send(client, 'SET', `k${i}`, VALUE);
   }
   simulation.run(simulation.now + 20);
-  t.ok((leader.server?.unanswered ?? 0) > 0);
+  t.ok((leader.server?.lifecycle.shutdown.unanswered ?? 0) > 0);
   for (const client of clients) client.close();
   simulation.run(simulation.now + 3000);
-  t.equal(leader.server?.unanswered, 0);
+  t.equal(leader.server?.lifecycle.shutdown.unanswered, 0);
   t.ok(leader.machine.running);
 });
 

@@ -8,13 +8,13 @@ t.test('a shutdown that is given up answers who asked for it, in order', async (
   for (const client of [asker, other]) cluster.ask(client, ['PING']);
   const shutdown = send(asker, 'SHUTDOWN');
   simulation.run(simulation.now + 20);
-  t.ok(leader.server?.isStopping);
+  t.ok(leader.server?.lifecycle.isStopping);
   t.equal(shutdown.text, null);
   const abort = send(other, 'SHUTDOWN', 'ABORT');
   simulation.run(simulation.now + 20);
   t.equal(abort.text, 'OK');
   t.equal(shutdown.text, 'ERR Errors trying to SHUTDOWN. Check logs.');
-  t.notOk(leader.server?.isStopping, 'the next signal begins anew');
+  t.notOk(leader.server?.lifecycle.isStopping, 'the next signal begins anew');
   const echo = send(asker, 'ECHO', 'one');
   simulation.run(simulation.now + 20);
   t.equal(echo.text, 'one');

@@ -6,7 +6,7 @@ import { Wire } from './wire.ts';
 
 t.test("a node's new link ends its old one, so nothing is appended behind the fence", async (t) => {
   const rig = new LeaderRig();
-  const links = new ProxyLinks(Object.assign(rig.host, { events: new ServerEvents() }));
+  const links = new ProxyLinks(rig.host, new ServerEvents());
   rig.link = links.open(new Wire(), 2);
   rig.send('incr first');
   links.open(new Wire(), 3);

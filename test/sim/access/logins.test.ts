@@ -114,7 +114,7 @@ t.test('a client may connect between the arrival of entries and their storage', 
   const persist = store.persist.bind(store);
   const seen = new Set<boolean>();
   store.persist = (step, done): void => {
-    seen.add(server.isOpen);
+    seen.add(server.sessions.isOpen);
     persist(step, done);
   };
   pass(cluster, 1000);

@@ -81,12 +81,12 @@ t.test('a requeue that waits for one group does not delay those of another', asy
   const node = s.leader(0);
   const hangUpAtPush = (key, group) => {
     const [worker, producer] = [connect(node), connect(s.leader(group))];
-    const before = node.server.returning;
+    const before = node.server.sessions.returning;
     worker.send('BRPOP', key, 0);
     s.pass(200);
     producer.send('RPUSH', key, 'job');
     worker.close();
-    until(() => node.server.returning > before);
+    until(() => node.server.sessions.returning > before);
   };
   hangUpAtPush('a', 2);
   cutOff(s.leader(2));

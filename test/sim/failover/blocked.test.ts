@@ -168,7 +168,7 @@ for (const role of ['home', 'leader']) {
       const wait = new Pending(worker, 'BLPOP', 'q', '0');
       pass(s.cluster, 100);
       const writes = [1, 2, 3].map(() => new Pending(writer, 'INCR', 'n'));
-      s.cluster.until('they are accepted', () => node.server.unanswered === 3);
+      s.cluster.until('they are accepted', () => node.server.lifecycle.shutdown.unanswered === 3);
       node.machine.call(() => node.server.shutdown('graceful'));
       t.same(repliesOf(s, wait, ...writes), ['unknown', 1, 2, 3]);
       const survivor = s.cluster.client([s.third.address]);

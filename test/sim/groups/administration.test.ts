@@ -179,9 +179,9 @@ t.test(
 t.test('a node whose logins are only in the dataset does not come back open', async (t) => {
   const s = sharded(10, [1]);
   const { server } = s.leader(0);
-  t.equal(server.restartsEmpty, true);
+  t.equal(server.lifecycle.restartsEmpty, true);
   t.equal(s.call(s.leader(0), 'ACL', 'SETUSER', 'default', '>secret'), 'OK');
-  t.equal(server.restartsEmpty, false);
+  t.equal(server.lifecycle.restartsEmpty, false);
 });
 
 t.test('paused moves go on when the pause runs out', async (t) => {

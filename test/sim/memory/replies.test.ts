@@ -46,7 +46,7 @@ t.test('replies that fit one by one are not all built at once', async (t) => {
     const clients = Array.from({ length: 24 }, () => cluster.client([leader.address]));
     for (const client of clients) cluster.ask(client, ['PING']);
     // Held back, so that they all run in one turn.
-    const reads = t.capture(leader.server ?? t, 'readIsReady', () => false);
+    const reads = t.capture(leader.server.sessions, 'readIsReady', () => false);
     const asked = clients.map((client) => new Pending(client, 'LRANGE', 'k', '1', `${elements}`));
     pass(cluster, 50);
     reads.restore();
@@ -79,15 +79,15 @@ t.test('pipelines of small replies wait for room, and get them all', async (t) =
   cluster.ask(direct, ['SET', 'v', value]);
   const clients = Array.from({ length: 6 }, () => cluster.client([leader.address]));
   for (const client of clients) cluster.ask(client, ['PING']);
-  const reads = t.capture(server, 'readIsReady', () => false);
+  const reads = t.capture(server.sessions, 'readIsReady', () => false);
   const asked = clients.flatMap((client) =>
     Array.from({ length: 50 }, () => new Pending(client, 'GET', 'v')),
   );
   pass(cluster, 50);
   reads.restore();
   let most = 0;
-  const runRead = server.runRead.bind(server);
-  server.runRead = (pending) => {
+  const runRead = server.sessions.runRead.bind(server.sessions);
+  server.sessions.runRead = (pending) => {
     let held = 0;
     for (const { heldBytes } of server.clients.all()) held += heldBytes;
     most = Math.max(most, held);

@@ -130,7 +130,7 @@ t.test('a proxied client drops its cache when the leader can no longer tell it',
   cluster.ask(other, ['FLUSHALL']);
   t.strictSame(client.send(), [['invalidate', null]], 'a flush');
   client.send('GET k');
-  for (const { transport } of leader.server?.relayed ?? [])
+  for (const { transport } of leader.server?.clients.relayed ?? [])
     leader.machine.call(() => transport.close());
   pass(cluster, 1000);
   t.strictSame(client.send(), [['invalidate', null]], 'a broken link');

@@ -143,10 +143,10 @@ t.test('who sends no more still gets the replies to what does not wait', async (
 t.test('the leader forgets a proxied client that has closed its connection', async (t) => {
   const { cluster, leader, relayed } = scene(4);
   cluster.ask(relayed, ['SET', 'k', 'v']);
-  t.equal(leader.server?.relayed.size, 1);
+  t.equal(leader.server?.clients.relayed.size, 1);
   relayed.close();
   pass(cluster, 20);
-  t.equal(leader.server?.relayed.size, 0);
+  t.equal(leader.server?.clients.relayed.size, 0);
 });
 
 t.test('an idle client that hangs up is closed before the turn ends', async (t) => {

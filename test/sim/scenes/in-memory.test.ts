@@ -13,5 +13,5 @@ t.test('a log in memory, which answers at once, takes several appends in one tur
     t.equal(replies.at(-1), 100 * round);
   }
   pass(cluster, 200);
-  t.equal(new Set(cluster.nodes.map(({ server }) => server?.applied)).size, 1);
+  t.equal(new Set(cluster.nodes.map(({ server }) => server?.sessions.applied)).size, 1);
 });

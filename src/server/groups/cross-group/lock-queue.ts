@@ -82,7 +82,7 @@ type LockWait = Wait & Pick<Waiter, 'place'>;
 type Refusal = { readonly kind: 'refuse'; readonly reply: Reply };
 type LockQueueHost = Pick<
   GroupsHost,
-  'table' | 'settings' | 'events' | 'waiting' | 'now' | 'isStopping' | 'world' | 'proxyLinks'
+  'table' | 'settings' | 'events' | 'waiting' | 'now' | 'lifecycle' | 'world' | 'proxyLinks'
 >;
 
 const refuse = (reply: Reply): Refusal => ({ kind: 'refuse', reply });
@@ -153,7 +153,7 @@ export class LockQueue {
 
   get isPaused(): boolean {
     // A node that stops does not read the end of a pause, and would wait for the writes that it holds.
-    if (this.#pauses.size === 0 || this.#host.isStopping) return false;
+    if (this.#pauses.size === 0 || this.#host.lifecycle.isStopping) return false;
     for (const until of this.#pauses.values()) if (this.#host.now() < until) return true;
     return false;
   }

@@ -78,7 +78,7 @@ export class Discovery {
     this.#missing = missing;
     const hasNews = this.#hasNews;
     this.#hasNews = false;
-    if (missing === 0 || this.#host.isStopping) return;
+    if (missing === 0 || this.#host.lifecycle.isStopping) return;
     const isDue = now >= this.#searchAt;
     if (!isDue && !hasNews) return;
     this.#delay = hasNews ? 2 * FIRST_DELAY : Math.min(2 * this.#delay, MAX_DELAY);

@@ -78,7 +78,7 @@ export class KeyExport {
         const refusal = new ErrorReply(`ERR RAFT.IMPORT failed: ${reply.text}`);
         if (outcomeOf(reply) === 'not-run') this.#import(others, call, refusal, done);
         else done(refusal);
-      } else if (reply.wasSent || this.#host.isStopping) done(DROPPED);
+      } else if (reply.wasSent || this.#host.lifecycle.isStopping) done(DROPPED);
       else {
         logger.notice(`MIGRATE cannot connect to ${addressText(node)}: ${reply.text}`);
         this.#import(others, call, failure, done);

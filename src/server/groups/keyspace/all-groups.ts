@@ -203,7 +203,7 @@ class AllGroupsCommand {
 
   #retry(missing: readonly SlotRange[], again: () => void): void {
     const { host } = this.#parts;
-    if (host.now() < this.#deadline && !this.#pending.session.gone && !host.isStopping)
+    if (host.now() < this.#deadline && !this.#pending.session.gone && !host.lifecycle.isStopping)
       host.world.timers.after(RETRY_DELAY, again);
     else
       this.#finish(

@@ -97,7 +97,7 @@ export class Migrations implements LocalMigrations {
   #connect({ target, timeout }: MigrateRequest): Connection {
     const setup = { ...peerSetup(this.#host, timeout), login: [], isPlain: true };
     const connection = new Connection(setup, target);
-    if (this.#host.isStopping) connection.close();
+    if (this.#host.lifecycle.isStopping) connection.close();
     return connection;
   }
 

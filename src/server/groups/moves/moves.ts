@@ -186,7 +186,7 @@ export class Moves {
 
   /** A node that stops does not read the end of a pause, and would wait for the move's reply. */
   get #isPaused(): boolean {
-    return this.#host.now() < this.#pausedUntil && !this.#host.isStopping;
+    return this.#host.now() < this.#pausedUntil && !this.#host.lifecycle.isStopping;
   }
 
   #abandon(): void {

@@ -63,7 +63,7 @@ export class InboundLinks {
     header.node = asNodeId(Number(nodeText));
     header.incarnation = Number(incarnationText);
     const { node, incarnation } = header;
-    const connection = this.#host.connectionOf(session);
+    const connection = this.#host.clients.get(session.id);
     const isValid =
       node >>> 0 === node && node >= FIRST_FOREIGN_NODE && incarnation >>> 0 === incarnation;
     if (!isValid || connection === undefined || session.pending > 0) return BAD_ORIGIN;
@@ -71,7 +71,7 @@ export class InboundLinks {
     if (leader === null || leader.space.isStuck) return LEADER_CHANGED;
     session.replies.out.raw(Buffer.from('+OK\r\n', 'latin1'));
     connection.flush(session);
-    this.#host.forgetClient(connection);
+    this.#host.clients.remove(connection);
     const link = this.#host.proxyLinks.open(connection.socket, node);
     link.onOtherFrame = (frame) => this.#changes.receive(link, frame);
     const fence = leader.appender.own(

@@ -38,11 +38,7 @@ interface InitRequest {
   obstacle: string;
 }
 
-export interface BootstrapHost extends MembersHost {
-  readonly isStopping: boolean;
-  /** Stops the server with an error. */
-  unfit(why: string): void;
-}
+export interface BootstrapHost extends MembersHost {}
 
 /**
  * Makes an empty node a member without an operator's command: `raft.peers` and `raft.init`.
@@ -147,7 +143,7 @@ export class Bootstrap {
         else if (settings.raftWitness || settings.raftReader)
           logger.warning(`${setting} failed: ${reply.text}`);
         else
-          this.#server.unfit(
+          this.#server.lifecycle.unfit(
             `${setting} failed: ${reply.text}. Check the permissions and free space of ${settings.dir}`,
           );
       });
@@ -195,7 +191,7 @@ export class Bootstrap {
       // Rivals that try again in step would void each other's answers for ever.
       if (isVoid && this.#request !== null)
         this.#nextAt += this.#server.world.random.uint32() % (2 * PROBE_INTERVAL);
-      if (isVoid || node.state !== 'uninitialized' || this.#server.isStopping) return;
+      if (isVoid || node.state !== 'uninitialized' || this.#server.lifecycle.isStopping) return;
       this.#act(decide(this.#report(), answers, this.#request !== null), expected);
     });
   }
@@ -258,7 +254,7 @@ export class Bootstrap {
       if (error === null) {
         logger.notice(`Founding member of cluster ${clusterId}: node ${this.#id}`);
         stored();
-      } else this.#server.unfit(`Cannot create the Raft log: ${messageOf(error)}`);
+      } else this.#server.lifecycle.unfit(`Cannot create the Raft log: ${messageOf(error)}`);
     };
     try {
       requireSupported('the cluster', level);

@@ -34,9 +34,7 @@ const STEPS: string =
 
 interface CopyGuardHost extends Inquirer, Pick<Shared, 'node' | 'events' | 'waiting' | 'now'> {
   readonly logger: Pick<Logger, 'notice' | 'warning'>;
-  readonly isStopping: boolean;
-  reopen(why: string): void;
-  unfit(why: string): void;
+  readonly lifecycle: Pick<Shared['lifecycle'], 'isStopping' | 'reopen' | 'unfit'>;
 }
 
 /**
@@ -181,7 +179,7 @@ export class CopyGuard {
         this.#findings = new Map(
           [...answers].map(([target, finding]) => [addressText(target), finding]),
         );
-        if (!this.#host.isStopping) done(this.#findings);
+        if (!this.#host.lifecycle.isStopping) done(this.#findings);
       },
     );
   }
@@ -210,13 +208,14 @@ export class CopyGuard {
 
   /** This node runs, and has turned out to be a copy. It starts again, as a refused one. */
   stopAsCopy(why: string): void {
-    const { node, isStopping } = this.#host;
+    const { node } = this.#host;
+    const { isStopping } = this.#host.lifecycle;
     if (isStopping) return;
     const text = `The files of this node are a copy: ${why}`;
     const failure =
       node.member === null ? 'it has no data, so empty its dir' : node.markers.mark('copied');
-    if (failure === null) this.#host.reopen(text);
-    else this.#host.unfit(`${text}. Stopping: ${failure}`);
+    if (failure === null) this.#host.lifecycle.reopen(text);
+    else this.#host.lifecycle.unfit(`${text}. Stopping: ${failure}`);
   }
 
   #refuse(stored: StoredMember, why: string): void {

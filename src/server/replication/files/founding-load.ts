@@ -29,9 +29,6 @@ const MAX_WARNINGS = 20;
 
 export interface FoundingLoadHost extends Shared {
   readonly facts: { readonly growthRefusal: ErrorReply | null };
-  readonly isStopping: boolean;
-  /** Stops the server with an error. */
-  unfit(why: string): void;
 }
 
 /** Yields a step of RAFT.LOAD and gets its reply, or milliseconds to wait; 0: until the turn ends. */
@@ -73,7 +70,7 @@ export class FoundingLoad {
 
   #resume(reply: Reply): void {
     const server = this.#server;
-    if (this.#loading === null || server.isStopping) return;
+    if (this.#loading === null || server.lifecycle.isStopping) return;
     let next: ReturnType<Loading['next']>;
     try {
       next = this.#loading.next(reply);
@@ -81,7 +78,7 @@ export class FoundingLoad {
       if (error instanceof AssertionError) throw error;
       this.#loading = null;
       if (error instanceof Superseded) return;
-      server.unfit(
+      server.lifecycle.unfit(
         `Cannot load Redis's data: ${messageOf(error)}. Correct that and start again. Or move the ` +
           'data out of dir, so that the cluster starts empty',
       );

@@ -19,7 +19,7 @@ function sizeAfter(source, target) {
   ];
   const world = { timers: { after: (_delay, run) => run() }, random: { uint32: () => 0 } };
   const parts = {
-    host: { world, now: () => 0, touch() {} },
+    host: { world, now: () => 0, touch() {}, lifecycle: { isStopping: false } },
     store: { routes: { state: { ranges } } },
     sessions: { runAll: (_client, { group }, done) => setImmediate(done, replies[group].shift()) },
     timeout: 1000,

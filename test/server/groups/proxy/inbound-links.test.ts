@@ -82,8 +82,7 @@ class Leader {
       events: Object.fromEntries(
         ['turnEnded', 'memberTick', 'leadershipChanged', 'closing'].map(event),
       ),
-      connectionOf: () => this.connection,
-      forgetClient: () => this.calls.push('forget client'),
+      clients: { get: () => this.connection, remove: () => this.calls.push('forget client') },
       proxyLinks: { open: () => this.link, forget: (id) => this.calls.push(`forget ${id}`) },
       world: { meter: { begin: () => 0, end: (kind) => this.calls.push(`meter ${kind}`) } },
       now: () => this.now,

@@ -55,7 +55,7 @@ async function stop(run: Run, node: Node): Promise<boolean> {
   endOutage();
   if (hasEnded) return hasExited && machine.lives === lives;
   // A node cancels its shutdown while its memory has the only sound copy.
-  if (!server.isStopping && run.harmed.has(node)) return false;
+  if (!server.lifecycle.isStopping && run.harmed.has(node)) return false;
   if (isOnlyEvent()) run.fail('exit', `${node.name} does not stop after SIGTERM`);
   node.crash('kill');
   return true;
@@ -69,7 +69,8 @@ export async function restartGracefully(
   change: () => void = () => {},
 ): Promise<boolean> {
   const stopping = run.state(newStopping);
-  if (stopping.has(node) || node.isForeign || node.server?.isStopping !== false) return false;
+  if (stopping.has(node) || node.isForeign || node.server?.lifecycle.isStopping !== false)
+    return false;
   stopping.add(node);
   run.stir();
   const hasStopped = await stop(run, node);

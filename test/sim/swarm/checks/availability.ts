@@ -260,7 +260,8 @@ export class Availability {
     for (const node of nodes) {
       const { name, machine, server } = node;
       const member = server?.node.member;
-      const isUp = working.includes(node) && member && isSound(member) && !server.isStopping;
+      const isUp =
+        working.includes(node) && member && isSound(member) && !server.lifecycle.isStopping;
       this.#states.observe(`log of ${name}`, isLeftBehind(node));
       this.#states.observe(`appends to ${name}`, node.replica?.snapshots.appends.count > 0);
       this.#states.observe(`map of ${name}`, cannotStoreSlotMap(node));
@@ -269,7 +270,7 @@ export class Availability {
       this.#states.observe(`window to ${name}`, isThrottled);
       const isNew = this.#lives.get(node) !== machine.lives;
       if (server) this.#watchDrains(name, server.dispatcher.pause);
-      const runs = working.includes(node) && server?.isStopping === false;
+      const runs = working.includes(node) && server?.lifecycle.isStopping === false;
       this.#states.observe(`process of ${name}`, !runs || isNew);
       this.#outages.observe(name, !isUp || isNew);
       this.#states.observe(`proxy of ${name}`, isNew || !this.#canProxy(node));
@@ -300,7 +301,7 @@ export class Availability {
     if (!isRunning(node) || replica === null || count(this.#impaired) > count(this.#diskBound))
       return false;
     const hasMap = isDeepStrictEqual(replica.keyspace.slots?.state, group?.slots?.state);
-    return hasMap && isSound(replica) && !server.isStopping && isLinkedToLeader(node);
+    return hasMap && isSound(replica) && !server.lifecycle.isStopping && isLinkedToLeader(node);
   }
 
   areLinked(a: Node, b: Node): boolean {

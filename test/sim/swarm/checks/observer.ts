@@ -270,7 +270,7 @@ function symptomsOf({ nodes, leader }: Group): string[] {
       .map((name) => `${name} differs`),
     servers.some(({ facts }) => facts.evictor.isFull) && 'out of memory',
     servers.some(({ facts }) => facts.lacksReplicas) && 'NOREPLICAS',
-    servers.some(({ dispatcher, isStopping }) => dispatcher.pause.isOn && !isStopping) &&
+    servers.some(({ dispatcher, lifecycle }) => dispatcher.pause.isOn && !lifecycle.isStopping) &&
       'CLIENT PAUSE',
     Boolean(space?.refusal ?? space?.growthRefusal) && 'MISCONF',
     leader?.replica?.keyspace.isFollowing === true && 'while the cluster follows',

@@ -126,7 +126,7 @@ export class Reached {
       const { server } =
         this.#run.nodesOfAllSites.find((one) => one.server?.facts.replyRoom === self) ?? {};
       let held = server?.clients.heldBytes ?? 0;
-      for (const { replies } of server?.relayed ?? []) held += replies.out.length;
+      for (const { replies } of server?.clients.relayed ?? []) held += replies.out.length;
       if (held + bytes > room) this.#marks.mark('reply room');
     });
   }

@@ -82,7 +82,7 @@ function whatIsUnsettled({ fleet }: Run): string | null {
     .flatMap(({ slots }) => slots ?? []);
   if (linked.some(({ state, isMoving }) => isMoving || state.stale.length > 0))
     return 'a move has not ended';
-  if (fleet.nodes.some(({ machine, server }) => machine.running && server?.isStopping))
+  if (fleet.nodes.some(({ machine, server }) => machine.running && server?.lifecycle.isStopping))
     return 'a server is still stopping';
   // An orchestrator may list a group's slots in several ranges.
   const maps = linked

@@ -146,7 +146,7 @@ export class Probes {
       if (!known.has(link)) proxying.opened(node, link, { node: link.origin, incarnation: 0 });
       known.add(link);
     });
-    before(server, 'newSession', (client) => {
+    before(server.sessions, 'newSession', (client) => {
       if (client.kind !== 'proxy') return;
       const received = new Map<number, ProxyCommandHead>();
       this.#received.set(client, received);
