@@ -73,13 +73,13 @@ export function crc32c(bytes: Uint8Array, from: number, to: number, seed: number
   if (to - from > CALL_WORTH_BYTES && accelerated !== null) {
     return accelerated(bytes.subarray(from, to), seed >>> 0);
   }
-  // Half of all unsigned numbers would be objects on their way through a call.
+  // The state is signed inside, because V8 would box half of all unsigned values in a call.
   return ~advance(~seed, bytes, from, to) >>> 0;
 }
 
 /**
- * The same over the four bytes at `lengthAt`, then `bytes[from .. to)`, as records need it. The result is
- * signed, so that it is no object. More records are expected in the same buffer.
+ * CRC-32C of the four bytes at `lengthAt`, then `bytes[from .. to)`, as records need it. The result is
+ * signed, so that V8 need not box it. A view of the buffer is kept for the records that follow.
  */
 export function recordCrc32c(
   bytes: Uint8Array,
@@ -117,7 +117,7 @@ function advance(state: number, bytes: Uint8Array, from: number, to: number): nu
   return c;
 }
 
-/** The share of four bytes that are `distance` bytes before the end of a step. */
+/** Returns what four bytes add to the CRC if they are `distance` bytes before the end of a step. */
 function fold(word: number, distance: number): number {
   const at = distance << 8;
   return (

@@ -51,20 +51,20 @@ export class EntryTable {
 
   /** Position of the record of `index`: in a single file, its offset. */
   offset(index: number): number {
-    const place = index - this.#origin - 1;
-    return this.#page(place).offsets[place & PAGE_MASK] as number;
+    const row = index - this.#origin - 1;
+    return this.#page(row).offsets[row & PAGE_MASK] as number;
   }
 
   /** Length of the record in bytes, header included. */
   bytes(index: number): number {
-    const place = index - this.#origin - 1;
-    return this.#page(place).lengths[place & PAGE_MASK] as number;
+    const row = index - this.#origin - 1;
+    return this.#page(row).lengths[row & PAGE_MASK] as number;
   }
 
   chain(index: number): number {
     if (index === this.base.index) return this.base.chain;
-    const place = index - this.#origin - 1;
-    return this.#page(place).chains[place & PAGE_MASK] as number;
+    const row = index - this.#origin - 1;
+    return this.#page(row).chains[row & PAGE_MASK] as number;
   }
 
   term(index: number): number {
@@ -134,7 +134,7 @@ export class EntryTable {
     return end;
   }
 
-  #page(place: number): Page {
-    return this.#pages[place >>> PAGE_BITS] as Page;
+  #page(row: number): Page {
+    return this.#pages[row >>> PAGE_BITS] as Page;
   }
 }

@@ -31,7 +31,7 @@ export interface FileHeader {
   readonly base: Base;
   /** Hard state before the first batch. */
   readonly hardState: HardState;
-  /** Counts how often the file has been replaced. A segment's number; in a head, that of the first. */
+  /** How often the file has been replaced. A segment has its number here, and a head its first segment's. */
   readonly generation: number;
   /** Secret shared by the members of the cluster, as 64 hexadecimal digits, or empty. */
   readonly secret: string;
@@ -96,7 +96,7 @@ export type HeaderFound =
   | { readonly kind: 'empty' | 'short-header' | 'foreign' | 'damaged-header' }
   | { readonly kind: 'other-version'; readonly version: number };
 
-/** `bytes`: the first 128 of the file, or all if there are fewer. */
+/** `bytes` are the first 128 of the file, or all if there are fewer. */
 export function decodeFileHeader(bytes: Buffer): HeaderFound {
   if (bytes.length === 0) return { kind: 'empty' };
   const magic = bytes.subarray(0, FILE_MAGIC.length);

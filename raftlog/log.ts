@@ -162,7 +162,7 @@ export class Log {
     return this.#table.lastChain;
   }
 
-  /** The newest one passed to {@link append}. */
+  /** The newest term and vote passed to {@link append}. */
   get hardState(): HardState {
     return this.#hardState;
   }
@@ -372,10 +372,7 @@ export class Log {
     });
   }
 
-  /**
-   * Gives up: waiting appends fail with `RAFTLOG_CLOSED`, and the files are closed as soon as
-   * possible.
-   */
+  /** Fails waiting appends with `RAFTLOG_CLOSED`, and closes the files as soon as possible. */
   abandon(): void {
     if (this.#closing) return;
     this.#closing = true;

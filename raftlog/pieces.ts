@@ -54,7 +54,7 @@ export function indexPieces(
   return offset === end ? null : `records have ${offset - shape.offset} bytes, not ${shape.bytes}`;
 }
 
-/** Apart, or V8 makes the text of the index for every record. */
+/** This is a function of its own, because inline V8 would turn the index into text for every record. */
 function misfit(
   { index, term }: { readonly index: number; readonly term: number },
   table: EntryTable,
@@ -70,7 +70,7 @@ export function totalBytes(pieces: readonly Uint8Array[]): number {
   return bytes;
 }
 
-/** Header of a record that is split over several pieces; zeros where they end early. */
+/** Copies a record's header that is split over several pieces. It ends in zeros if they end early. */
 function gatherHead(pieces: readonly Uint8Array[], piece: number, at: number): Uint8Array {
   const head = new Uint8Array(RECORD_HEADER_BYTES);
   let filled = 0;

@@ -18,9 +18,9 @@ const INDEX = 16;
 const TERM = 24;
 
 /**
- * Writes the header of a record whose payload is already at
- * `target[at + 32 .. at + 32 + payloadBytes)`. `chain` is the chain of the previous entry; returns
- * the chain of this one. No argument object, because this runs once per entry.
+ * Writes the header of a record whose payload is already at `target[at + 32 .. at + 32 + payloadBytes)`.
+ * Takes the previous entry's `chain`, and returns this one's. An argument object would cost an allocation per
+ * entry.
  */
 export function sealRecord(
   target: Uint8Array,
@@ -72,9 +72,8 @@ export function payloadStart(at: number): number {
 }
 
 /**
- * Checks the record at `at`, which must not extend beyond `end`, as the successor of an entry with
- * chain `chain`. Returns its own chain, or -1 if it is damaged, cut short, or follows another
- * entry.
+ * Checks the record at `at`, which must not extend beyond `end`, as the successor of an entry with chain
+ * `chain`. Returns its own chain, or -1 if it is damaged, cut short, or follows another entry.
  */
 export function checkRecord(buffer: Uint8Array, at: number, end: number, chain: number): number {
   if (end - at < RECORD_HEADER_BYTES || !checkRecordHeader(buffer, at)) return -1;
@@ -84,7 +83,7 @@ export function checkRecord(buffer: Uint8Array, at: number, end: number, chain: 
   return next === recordChain(buffer, at) ? next : -1;
 }
 
-/** Runs of this many records or more are checked at once, if they are that short on average. */
+/** Runs of this many records or more are checked at once, if they average at most `MAX_MEAN_BYTES`. */
 const MIN_JOINED_RECORDS = 8;
 const MAX_MEAN_BYTES = 512;
 const MAX_JOINED_BYTES: number = 512 * 1024;
@@ -117,8 +116,8 @@ export function checkRecords(buffer: Uint8Array, count: number, chain: number): 
 }
 
 /**
- * The last chain of a run covers all its records but for their checksums, which their headers' cover. Without
- * those the run is one range, long enough for the processor's CRC instruction.
+ * Computes a run's last chain in one pass. A chain covers all of a record but its two checksums, so copying
+ * the run without those makes one range, long enough for the processor's CRC instruction.
  */
 function joinedChain(buffer: Uint8Array, starts: readonly number[], chain: number): number {
   joined ??= new Uint8Array(MAX_JOINED_BYTES);
@@ -150,7 +149,7 @@ export function chainOverHeader(buffer: Uint8Array, at: number, chain: number): 
   return chainOver(buffer, at, at + RECORD_HEADER_BYTES, chain | 0) >>> 0;
 }
 
-/** The length, then everything from the kind on: the chain covers neither of the two checksums. */
+/** The chain covers the length and everything from the kind on, so neither of the two checksums. */
 function chainOver(buffer: Uint8Array, at: number, end: number, chain: number): number {
   return recordCrc32c(buffer, at + LENGTH, at + KIND, end, chain);
 }

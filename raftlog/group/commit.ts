@@ -5,7 +5,7 @@ import { BATCH_HEADER_BYTES, type HardState } from '../layout.ts';
 import { type AppendCallback, type QueuedBatch, queuedBytes } from './encoder.ts';
 import { GroupWriter, type GroupWriterOptions } from './writer.ts';
 
-/** All bytes before `end` are durable. */
+/** The file must be durable up to `end` when it is handed over. */
 export interface GroupCommitOptions extends GroupWriterOptions {
   readonly path: string;
   readonly fsync: boolean;
@@ -22,7 +22,7 @@ export interface NextFile {
   readonly file: LogFile;
   readonly identity: number;
   readonly end: number;
-  /** Its last entry, and the chain of that entry. */
+  /** The file's last entry, and the chain of that entry. */
   readonly last: number;
   readonly chain: number;
 }
@@ -271,7 +271,7 @@ export class GroupCommit {
     this.#options.durable();
   }
 
-  /** In order and never nested: an append made by a callback is answered after it. */
+  /** Calls back in order and never nested: an append that a callback makes is answered after it returns. */
   #deliver(): void {
     if (this.#delivering) return;
     this.#delivering = true;

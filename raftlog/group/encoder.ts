@@ -56,8 +56,8 @@ export class GroupEncoder {
   }
 
   /**
-   * Zeros to write after a group of `bytes` that ends at `end`, up to the end of a disk block. None
-   * after a large group: there the data costs more than the new file size.
+   * Returns the zeros to write after a group of `bytes` that ends at `end`, so that later syncs need not
+   * store a new file size. A large group gets none: its data costs more than the new size.
    */
   zerosAfter(end: number, bytes: number): Uint8Array {
     if (this.#zeros.length === 0 || bytes > STAGE_BYTES) return NOTHING;

@@ -4,7 +4,6 @@ import { GroupEncoder, type QueuedBatch, queuedBytes } from './encoder.ts';
 
 const NOTHING: Uint8Array = new Uint8Array(0);
 
-/** Result of writing a group. */
 export interface GroupWritten {
   /** Number of batches written, from the first on. */
   readonly count: number;
@@ -31,7 +30,7 @@ export class GroupWriter {
   #end: number;
   /** The file is at least this long. */
   #allocated: number;
-  /** Space was short: write no zeros ahead until the log has reached this offset. */
+  /** After a lack of space, no zeros are written ahead until the log has reached this offset. */
   #zerosFrom = 0;
 
   constructor(options: GroupWriterOptions) {
@@ -61,9 +60,8 @@ export class GroupWriter {
   }
 
   /**
-   * Writes as many of `batches` as there is space for: all, else only the first, else none.
-   * `ahead`: followed by zeros if worthwhile and if there is space for them. Throws all other
-   * errors.
+   * Writes as many of `batches` as there is space for: all, else only the first, else none. With `ahead`,
+   * zeros follow if they are worthwhile and fit. Errors other than a lack of space are thrown.
    */
   write(batches: readonly QueuedBatch[], watermark: number, ahead: boolean): GroupWritten {
     const zeros = ahead ? this.#zerosBehind(queuedBytes(batches)) : NOTHING;
@@ -76,7 +74,7 @@ export class GroupWriter {
     }
     const first =
       batches.length < 2 ? noSpace : this.#attempt(batches.slice(0, 1), watermark, NOTHING);
-    this.#giveBack();
+    this.#freeTornTail();
     return { count: first === null ? 1 : 0, noSpace: first ?? noSpace };
   }
 
@@ -90,7 +88,7 @@ export class GroupWriter {
    * Frees what a failed write left after the log: a compaction may need these last bytes of the
    * disk to make space.
    */
-  #giveBack(): void {
+  #freeTornTail(): void {
     try {
       this.#file.truncate(Math.max(this.#allocated, this.#end));
     } catch {
@@ -98,7 +96,7 @@ export class GroupWriter {
     }
   }
 
-  /** Null if everything was written, else the out-of-space error. */
+  /** Returns null if everything was written, or else the out-of-space error. */
   #attempt(batches: readonly QueuedBatch[], watermark: number, zeros: Uint8Array): unknown {
     const bytes = queuedBytes(batches);
     const pieces = this.#encoder.encode({ batches, bytes, offset: this.#end, watermark });

@@ -33,7 +33,7 @@ interface RollerHost {
  */
 export class Roller {
   readonly #host: RollerHost;
-  /** When the running roll last heard from the disk; null: none is running. */
+  /** When the running roll last heard from the disk, or null if none is running. */
   #since: number | null = null;
   readonly #waiting: (() => void)[] = [];
   #hasSpare = false;
@@ -61,7 +61,7 @@ export class Roller {
     this.roll();
   }
 
-  /** Makes the spare file if there is none. */
+  /** Creates the spare file that becomes the next segment, so that a roll works on a full disk too. */
   reserve(): void {
     if (this.#hasSpare || this.#since !== null || !this.#host.mayRoll()) return;
     const file = this.#writeSpare(Buffer.alloc(FILE_HEADER_BYTES));
@@ -81,13 +81,13 @@ export class Roller {
     if (this.#since !== null || !mayRoll()) return;
     this.#since = options.microseconds();
     commit.hold(() => {
-      if (this.#goesOn()) commit.settleFile(() => this.#writeHeader());
+      if (this.#mayContinue()) commit.settleFile(() => this.#writeHeader());
     });
   }
 
   #writeHeader(): void {
     const { commit, segments, written } = this.#host;
-    if (!this.#goesOn()) return;
+    if (!this.#mayContinue()) return;
     // The file's last entry may be about to be truncated, and then cannot be a base.
     if (commit.truncatesFrom !== Infinity) {
       this.#end();
@@ -110,7 +110,7 @@ export class Roller {
     file.syncCallback((error) => {
       closeQuietly(file);
       if (error !== null) this.#end();
-      else if (this.#goesOn()) this.#publish(header);
+      else if (this.#mayContinue()) this.#publish(header);
     });
   }
 
@@ -132,7 +132,7 @@ export class Roller {
     }
     syncDirectoryLater(files, dirname(path), (error) => {
       if (error !== null) fail(error);
-      if (!this.#goesOn(file)) return;
+      if (!this.#mayContinue(file)) return;
       segments.add(path, file, header);
       segments.truncated(commit.truncatesFrom);
       const { identity, base } = header;
@@ -162,7 +162,7 @@ export class Roller {
   }
 
   /** Ends the roll if the log has failed or was abandoned: its names may belong to another by now. */
-  #goesOn(file: LogFile | null = null): boolean {
+  #mayContinue(file: LogFile | null = null): boolean {
     const { commit, options } = this.#host;
     this.#since = options.microseconds();
     if (commit.failure === null) return true;
