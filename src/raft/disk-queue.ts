@@ -25,7 +25,7 @@ export class DiskQueue {
   readonly #pending: Pending[] = [];
   readonly #held: Held[] = [];
 
-  /** `last`: end of the log after this step. */
+  /** Queues a step, after which the log ends at `last`. */
   push(step: Omit<Persist, 'sequence'>, last: LogIndex): void {
     this.#sequence++;
     this.#pending.push({ sequence: this.#sequence, last });

@@ -22,18 +22,16 @@ import type { RaftState, Requester } from './state.ts';
 /** Term of the first node of a cluster, which leads without an election. */
 const FIRST_TERM: Term = nextTerm(NO_TERM);
 
-/** Nodes that wait for the end of the same promise go on at different times, within this fraction of T. */
-const BOUND_SPREAD = 0.25;
+/** Nodes that wait for the same lease to end campaign at random within this share of an election timeout. */
+const LEASE_SPREAD = 0.25;
 
-/**
- * Starts an election. Unless somebody requested it, this node first asks whether it could win (pre-vote).
- */
+/** Starts an election. Unless somebody requested it, this node first asks whether it could win (pre-vote). */
 export function campaign(raft: RaftState, requester: Requester | null): void {
   if (!raft.mayCampaign || raft.role === 'leader') return;
   raft.resetElectionTimer();
-  // Only the leader itself may release from what it was promised.
+  // Only the leader can release this node from its promise to elect nobody during the lease.
   if (requester !== 'leader' && isBound(raft)) {
-    const wait = raft.random.float() * raft.options.electionTimeout * BOUND_SPREAD;
+    const wait = raft.random.float() * raft.options.electionTimeout * LEASE_SPREAD;
     raft.electionDeadline = after(raft.promisedUntil, wait);
     return;
   }

@@ -1,4 +1,7 @@
-/** The rules for a node whose disk has lost entries that it may have acknowledged (SPEC, section 12). */
+/**
+ * The rules for a node whose disk has lost entries that it may have acknowledged (SPEC, section 12). Its
+ * floor is where its log ended before the loss. Until it is back there, it votes as if it had those entries.
+ */
 import {
   type LogIndex,
   minIndex,
@@ -39,7 +42,7 @@ export function raiseFloor(raft: RaftState, acknowledged: Position): void {
   if (raft.floor !== null) stepDown(raft);
 }
 
-/** D8. */
+/** Notes an entry that is known to be committed. A node whose log lacks it must not lead (D8). */
 export function setKnownCommit(raft: RaftState, commit: Position | null): void {
   raft.knownCommit = commit;
   if (raft.lacksKnownCommit) stepDown(raft);
@@ -65,8 +68,8 @@ export function limitFloor(raft: RaftState, end: Position): void {
 }
 
 /**
- * Takes entries that do not come from a leader (D5). The caller has checked by their chain that they
- * follow this log's entry before them. False: they are not taken.
+ * Takes entries that do not come from a leader (D5), and returns false if it refuses them. The caller has
+ * checked by their chain that they follow this log's entry before them.
  */
 export function refill(raft: RaftState, batch: EntryBatch): boolean {
   const { log, floor } = raft;

@@ -4,46 +4,46 @@ import { isDistant, Pacer } from './pacing.ts';
 /** Milliseconds to wait for an answer before the next message is sent anyway. */
 export const PIPELINE_DELAY = 2;
 
-/** A disk that takes longer than this many ms is not waited for any longer. */
+/** A sync counts as at most this many ms, so that a stalled disk does not hold batches back for long. */
 const MAX_DISK_TIME = 40;
 /** How much a single sync changes the usual time of the disk. */
 const DISK_WEIGHT = 0.2;
 /** Clients are waited for this fraction of the disk's time, but at least {@link PIPELINE_DELAY}. */
 const RETURN_FRACTION = 0.5;
-/** In ms: a wait lasts this long after each client that comes back, up to {@link MAX_RETURN_DELAY}. */
+/** Each client that comes back extends the wait to this many ms from then, up to {@link MAX_RETURN_DELAY}. */
 const RETURN_GAP = 1;
 export const MAX_RETURN_DELAY = 6;
-/** Not after a larger batch, whose entries already share the cost of a sync well. */
+/** The wait is not extended after a larger batch, whose entries already share the cost of a sync well. */
 const MAX_BATCH_EXTENDED = 128;
 /** Smaller batches are not worth a wait: with a disk that takes longer than the wait, and with others. */
 const MIN_BATCH_SLOW = 4;
 const MIN_BATCH_QUICK = 24;
 /** If more than this fraction of a batch arrives behind it, clients do not write in a loop. */
 const LATE_FRACTION = 0.25;
-/** The same after an extended wait, which a steady stream of writes would also fill. */
+/** The fraction is lower after an extended wait, which a steady stream of writes would also fill. */
 const LATE_FRACTION_EXTENDED = 1 / 16;
-/** What is left of the distrust after a wait that was worth it. */
-const FORGIVING = 0.75;
+/** A wait that was worth it multiplies the backoff by this. */
+const BACKOFF_DECAY = 0.75;
 /** After waiting in vain, twice as many batches as the last time do not wait, up to this many. */
 const MAX_SKIPPED = 256;
 
 /**
- * When a leader's new entries leave, as one batch, for its disk and the other nodes (SPEC, R13).
+ * Decides when a leader's new entries leave, as one batch, for its disk and the other nodes (SPEC, R13).
  *
- * A batch costs every node a sync, whatever its size. So entries gather while the previous batch is
- * under way. Clients that write in a loop then form two groups, each of which waits for the sync of
- * the other. If they are many, or the disk is slow, it pays to let those that were just answered come
- * back first. A client that writes alone, one command at a time, never waits; clients that do not
- * come back are waited for ever more rarely.
+ * A batch costs every node a sync, whatever its size. So entries gather while the previous batch is under
+ * way. Clients that write in a loop then form two groups, each of which waits for the sync of the other. If
+ * they are many, or the disk is slow, it pays to let those that were just answered come back first. A client
+ * that writes alone, one command at a time, never waits; clients that do not come back are waited for ever
+ * more rarely.
  */
 export class Gathering {
   /** The end of the newest batch, and when it left. */
   #last: LogIndex = NO_INDEX;
   #leftAt = 0;
   readonly #pacer: Pacer = new Pacer();
-  /** As of that batch: the majority is too far away to wait for its answers, or for the clients. */
+  /** When the newest batch left, the majority was too far away to wait for its answers or for clients. */
   isDistant = false;
-  /** The batch that measures the disk; 0: none does. */
+  /** The end of the batch whose sync is being timed, or 0. */
   #timed: LogIndex = NO_INDEX;
   #timedFrom = 0;
   /** Usual time until a batch is on this node's disk, in ms. */
@@ -54,11 +54,11 @@ export class Gathering {
   /** The wait may be extended until then, whenever the log grows beyond {@link #arrived}. */
   #extendsUntil = 0;
   #arrived: LogIndex = NO_INDEX;
-  /** When the wait would have ended without that. */
+  /** When the wait would have ended without extensions. */
   #usualEnd = 0;
-  /** The batch under way has waited for them, and they came. */
+  /** The batch under way has waited for the answered clients, and they came. */
   #hasWaited = false;
-  #skipped = 0;
+  #backoff = 0;
   #toSkip = 0;
 
   /** The log ends at `last`. Answering and reading many clients takes this node itself a while. */
@@ -105,7 +105,7 @@ export class Gathering {
     const waiting = last - commit;
     const late = this.#leftAt > this.#usualEnd ? LATE_FRACTION_EXTENDED : LATE_FRACTION;
     if (this.#hasWaited && waiting > answered * late) this.#waitedInVain();
-    else if (this.#hasWaited) this.#skipped = Math.floor(this.#skipped * FORGIVING);
+    else if (this.#hasWaited) this.#backoff = Math.floor(this.#backoff * BACKOFF_DECAY);
     this.#hasWaited = false;
     const least = this.#diskTime > PIPELINE_DELAY ? MIN_BATCH_SLOW : MIN_BATCH_QUICK;
     if (answered + waiting < least || this.isDistant) return;
@@ -120,7 +120,7 @@ export class Gathering {
   }
 
   #waitedInVain(): void {
-    this.#toSkip = this.#skipped;
-    this.#skipped = Math.min(2 * this.#skipped + 1, MAX_SKIPPED);
+    this.#toSkip = this.#backoff;
+    this.#backoff = Math.min(2 * this.#backoff + 1, MAX_SKIPPED);
   }
 }

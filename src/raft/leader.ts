@@ -21,7 +21,7 @@ import { bestSuccessor, handOverIfWitness, maybeSendTimeoutNow } from './transfe
 
 const PROBE_BYTES_PER_INTERVAL: number = 64 * 1024;
 
-/** Common to all answers: a newer term ends leadership; otherwise the sender is alive. */
+/** Returns the progress of an answer's sender, or null to ignore the answer. A newer term ends leadership. */
 function contact(raft: RaftState, message: AppendResponse | HeartbeatResponse): Progress | null {
   if (message.term > raft.term) {
     becomeFollower(raft, message.term, NO_NODE, `node ${message.from} has a higher term`);
@@ -65,7 +65,7 @@ function onRefusal(raft: RaftState, progress: Progress, message: AppendResponse)
     minIndex(message.hintIndex, previousIndex(message.refused)),
     message.hintTerm,
   );
-  // It refuses what follows an entry it had acknowledged.
+  // The node refuses what follows an entry that it had acknowledged.
   if (agreement < progress.match) lacksEntries(raft, progress, message);
   progress.becomeProbe(nextIndex(agreement));
   replicateTo(raft, progress);

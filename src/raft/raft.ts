@@ -125,7 +125,7 @@ export class Raft {
   get durable(): LogIndex {
     return this.#raft.durable;
   }
-  /** Where the log ended before it was damaged; null: it lacks nothing that it had. */
+  /** Where the log ended before it was damaged, or null if it has lost nothing. */
   get floor(): Position | null {
     return this.#raft.floor;
   }
@@ -141,7 +141,7 @@ export class Raft {
   get configuration(): Configuration {
     return this.#raft.configuration;
   }
-  /** Index of its entry; 0: there is none. */
+  /** The index of that configuration's entry, or 0 if there is none. */
   get configurationIndex(): LogIndex {
     return this.#raft.configurations.newestIndex;
   }

@@ -48,7 +48,7 @@ export function replicateTo(raft: RaftState, progress: Progress): void {
   }
   const { released } = raft;
   while (progress.connected && progress.next <= released) {
-    if (!hasRoom(raft, progress)) return;
+    if (!maySend(raft, progress)) return;
     const previous = progress.previous;
     const previousTerm = raft.log.term(previous);
     assert(previousTerm !== undefined, 'the entry before the ones to send is in the log');
@@ -74,7 +74,7 @@ export function replicateTo(raft: RaftState, progress: Progress): void {
   }
 }
 
-function hasRoom({ options, now }: RaftState, progress: Progress): boolean {
+function maySend({ options, now }: RaftState, progress: Progress): boolean {
   if (progress.state === 'probe') return !progress.probing;
   if (progress.window.isFull(options)) return false;
   // A follower applies entries before it has synced them, so its clients need not wait for its disk.
@@ -105,7 +105,7 @@ function waitsForMore(raft: RaftState, progress: Progress, bytes: number): boole
   return true;
 }
 
-/** Since when some node could be told of a commit that no message has told it yet; null: none could. */
+/** Returns since when a commit has been waiting to be announced to some node, or null if none is. */
 export function trackUntoldCommits(raft: RaftState): MonotonicMs | null {
   let oldest: MonotonicMs | null = null;
   for (const progress of raft.progress.values()) {

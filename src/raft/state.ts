@@ -25,7 +25,7 @@ import type { TermIndex } from './term-index.ts';
 export type Requester = 'leader' | 'operator';
 
 /** Election timeouts by which a witness waits longer for a leader, so that others campaign first. */
-const WITNESS_PATIENCE = 2;
+const WITNESS_DELAY = 2;
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
@@ -59,7 +59,7 @@ export class RaftState {
    */
   matched: LogIndex = NO_INDEX;
   readonly configurations: Configurations;
-  /** Where the log ended before it was damaged; null: it lacks nothing that it had (SPEC, D1). */
+  /** Where the log ended before it was damaged, or null if it has lost nothing (SPEC, D1). */
   floor: Position | null;
   /** An entry that is known to be committed, although this log may lack it (SPEC, D8). */
   knownCommit: Position | null = null;
@@ -81,7 +81,7 @@ export class RaftState {
   /** Nodes to which the shell has no link at the moment. */
   readonly unreachable: Set<NodeId> = new Set();
   heartbeatDeadline: MonotonicMs;
-  /** Separate from the heartbeat deadline, which a stream of reads keeps postponing. */
+  /** The quorum check has its own deadline, because a stream of reads keeps postponing the heartbeat's. */
   quorumDeadline: MonotonicMs;
   /** Index of the first entry of this leadership. */
   leadershipStart: LogIndex = NO_INDEX;
@@ -109,7 +109,7 @@ export class RaftState {
   /** Leader: when to resume postponed work; null: there is none. */
   wakeDeadline: MonotonicMs | null = null;
 
-  /** Leader: of this leadership. */
+  /** Leader: decides when new entries leave as a batch. Each leadership starts with a new one. */
   gathering: Gathering = new Gathering();
 
   readonly disk: DiskQueue = new DiskQueue();
@@ -120,7 +120,7 @@ export class RaftState {
   snapshots: NodeId[] = [];
   /** The state up to `commit` is not loaded yet, so this node must not lead. */
   isLoading = false;
-  /** This node has much to apply (SPEC, V13), and has last told its leader so at that time. */
+  /** Whether this node has much to apply (SPEC, V13), and when it last told its leader. */
   isReplaying = false;
   replayToldAt: number = Number.NEGATIVE_INFINITY;
   /** Leader: when the commit index last rose. */
@@ -203,9 +203,9 @@ export class RaftState {
 
   resetElectionTimer(): void {
     const timeout = this.options.electionTimeout;
-    const least = this.isWitness ? (1 + WITNESS_PATIENCE) * timeout : timeout;
+    const least = this.isWitness ? (1 + WITNESS_DELAY) * timeout : timeout;
     const wait = least + this.random.below(timeout);
-    // Still within the usual range, so that a group in which all nodes replay is not much slower.
+    // A replaying node campaigns last, but within 2T, so a group in which all replay is not much slower.
     const isLast = this.isReplaying && !this.isWitness;
     this.electionDeadline = after(this.now, isLast ? 2 * timeout - (wait - least) / 8 : wait);
   }
@@ -296,8 +296,8 @@ export class RaftState {
   }
 
   /**
-   * Drops unsent appends that begin at or before `last`, with all that follow them to the same
-   * nodes; returns these nodes.
+   * Drops unsent appends that begin at or before `last`, and all later ones to the same nodes, which it
+   * returns.
    */
   dropAppends(last: number): ReadonlySet<NodeId> {
     const to = new Set<NodeId>();

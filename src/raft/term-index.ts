@@ -106,10 +106,7 @@ export class TermIndex {
     return at;
   }
 
-  /**
-   * Whether a log that ends in (`lastTerm`, `lastIndex`) is at least as up to date as this one
-   * (§5.4.1).
-   */
+  /** Whether a log that ends in (`lastTerm`, `lastIndex`) is at least as up to date as this one (§5.4.1). */
   isUpToDate(lastIndex: LogIndex, lastTerm: Term): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.#last);
   }

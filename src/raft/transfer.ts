@@ -7,7 +7,7 @@ import { replicateToAll } from './sending.ts';
 import { spareNobody } from './spares.ts';
 import type { RaftState } from './state.ts';
 
-/** A transfer sends this many entries sooner than a node ends its replay. */
+/** A replaying node counts as this many entries behind: sending those is quicker than ending a replay. */
 const REPLAY_HANDICAP = 10_000;
 
 /** Tells the transfer target to campaign, once it has the whole log and all of that is committed. */
@@ -52,7 +52,7 @@ export function handOverIfWitness(raft: RaftState): void {
     const progress = raft.progress.get(id);
     return progress?.connected === true && progress.match === raft.log.last;
   });
-  // At random, because the same one might decline every time: it may be loading its state.
+  // The target is chosen at random, because one that is loading its state would decline every time.
   const idle = ready.filter((id) => raft.progress.get(id)?.isReplaying(raft.now) === false);
   const hasJustFailed = raft.now < raft.transferDeadline + raft.options.electionTimeout;
   const choice = idle.length === 0 || hasJustFailed ? ready : idle;
@@ -89,7 +89,7 @@ export function bestSuccessor(raft: RaftState, handicap = 0.5): NodeId {
   return best;
 }
 
-/** The same for a transfer, which first gives its target the whole log if that answers. */
+/** Chooses a transfer's target. A node that answers may be behind, since it first gets the whole log. */
 export function preferredSuccessor(raft: RaftState): NodeId {
   const preferred = bestSuccessor(raft, REPLAY_HANDICAP);
   const progress = raft.progress.get(preferred);
