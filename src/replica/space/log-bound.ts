@@ -11,28 +11,29 @@ export interface BoundSettings {
   readonly raftSnapshotDisable: boolean;
 }
 
-/** A smaller setting starts snapshots as it says, but writers do not wait for each of them. */
+/** Writers wait only for a log of this many bytes, even if a smaller setting starts snapshots sooner. */
 const LEAST_LIMIT = 1_000_000;
 
-// All of these are multiples of the limit.
-/** Above this, checkpoints and cuts take more of the node's time, and writers keep step with them. */
-const BRISK = 1.05;
+// The sizes below are multiples of the log's limit.
+/** Above this size, snapshots get more of the node's time, and writers are paced by their progress. */
+const PACED = 1.05;
 /**
- * While writers outpace snapshots, the next one starts at this size, and `BRISK` is as much lower. They then
- * get about as much room during a snapshot as it has to write, and so an even pace.
+ * While writers outpace snapshots, the next snapshot starts at this size, and `PACED` is lowered by as much.
+ * The log can then grow during a snapshot by about what that has to write, which keeps the pace even.
  */
 export const EARLY_START = 0.7;
-/** Above this, they take what they can, and one follows the other. */
-const PRESSED = 1.2;
-/** Above this, the log takes no more. */
+/** Above this size, snapshots and log compactions run at full speed, one after the other. */
+const URGENT = 1.2;
+/** Above this size, writes and appends wait. */
 const FULL = 1.3;
-/** Entries that may be retained for members that lag. A log in a single file needs the room for its copy. */
+/** How much may be retained for members that lag. A single-file log needs the space for its copy. */
 const RETAINED = 1 / 2;
 const RETAINED_IN_ONE_FILE = 1 / 8;
-/** The log and its copy during a cut: with entries that nobody is waiting for, and at most. */
-const ROOMY_WITH_COPY = 1.7;
+/** A compaction keeps entries that it could drop only while the log and its copy stay within this size. */
+const USUAL_WITH_COPY = 1.7;
+/** The log and its copy together may grow to this size. */
 const FULL_WITH_COPY = 1.85;
-/** Not worth a snapshot or a cut. Also the most that one append carries. */
+/** So little log is not worth a snapshot or a compaction. It is also the most that one append carries. */
 export const LITTLE: number = 1 / 16;
 
 /** A member is better served by the log than by a snapshot until it lacks this many times that snapshot. */
@@ -42,7 +43,7 @@ const SLOWED_DOWN: string =
   'Writes are slowed down: the Raft log is full, and snapshots cannot keep up. To trade disk space for ' +
   'speed, raise raft.log-max-file-size';
 
-/** How much of a node's time checkpoints and cuts may take. */
+/** How much of a node's time snapshots and log compactions may take. */
 export type Urgency = 'none' | 'some' | 'all';
 
 /** Half of what a data member's log may take; infinite if snapshots are turned off. */
@@ -59,46 +60,46 @@ interface LogBoundSetup {
   /** For each member that is not `skipped`, the entry after which it needs this node's log. */
   readonly positions: (skipped: readonly NodeId[]) => number[];
   readonly reserve: DiskReserve;
-  /** What the next snapshot of this node has to write. */
+  /** The bytes that this node's next snapshot has to write. */
   readonly unsaved: () => number;
   readonly isWitness: boolean;
   readonly applied: () => LogIndex;
-  /** The last entry that a running cut drops; null: none is running. */
+  /** The last entry that the running log compaction drops, or null if none is running. */
   readonly cutting: () => number | null;
-  /** Of the snapshot that is being written or received; null: none is. */
+  /** The progress of the snapshot that is being written or received, or null if there is none. */
   readonly progress: () => SnapshotProgress | null;
-  /** Of the compaction of the store that the next snapshot waits for; null: it waits for none. */
+  /** The progress of the snapshot store's compaction if the next snapshot waits for it, or else null. */
   readonly delay: () => SnapshotProgress | null;
-  /** The last snapshot or cut has failed. */
+  /** Whether the last snapshot or log compaction has failed, or another node's snapshot is overdue. */
   readonly isFailing: () => boolean;
   readonly warn: (text: string) => void;
 }
 
 /**
- * Keeps the log and its copy within twice the limit. A leader with a full log makes writers wait, and
- * a follower lets appends wait. Neither waits unless a snapshot or a cut can make room without further
- * entries, and the leader's own small entries always pass. Entries that are retained for members that lag
- * have room of their own, so no writer waits for such a member.
+ * Keeps the log, with the copy that compacting a single file makes, within twice the limit. A leader with a
+ * full log makes writers wait, and a follower delays appends. Neither waits unless a snapshot or a compaction
+ * can free space without further entries, and the leader's own small entries always pass. Entries that are
+ * retained for members that lag are counted apart, so no writer waits for such a member.
  */
 export class LogBound {
   readonly #setup: LogBoundSetup;
   readonly #pacing = new Pacing();
-  readonly #pacingOfDelay = new Pacing();
+  readonly #compactionPacing = new Pacing();
   readonly waiting: WaitingShare = new WaitingShare();
-  /** Since the last poll. */
+  /** An append has had to wait since the last poll. */
   #hasHeldAppend = false;
-  /** Infinite while nothing would end the waiting: snapshots are off or keep failing, or the disk is full. */
+  /** The limit is infinite while waiting would not help: snapshots are off or fail, or the disk is full. */
   limit: number = Number.POSITIVE_INFINITY;
-  /** Size of the log above which it takes no more. */
+  /** Writes and appends wait while the log is larger than this many bytes. */
   #allowed: number = Number.POSITIVE_INFINITY;
   /** The entries up to `through` would be gone if no member lagged. `bytes` of them do not count. */
   readonly #retained = { through: 0, bytes: 0, maxBytes: 0, isNeeded: false };
-  /** The log was nearly full when a snapshot or a cut failed, and none has succeeded since. */
+  /** The log was nearly full when a snapshot or a compaction failed, and none has succeeded since. */
   hasGivenUp = false;
-  /** Members short of storage that the leader commits without. They take no entries. */
+  /** The members that lack storage, and that the leader commits without. They take no entries. */
   excused: readonly NodeId[] = [];
-  /** With more changes the next snapshot might not fit on the disk, however short their entries are. */
-  #isOverdrawn = false;
+  /** So much has changed that the next snapshot might not fit on the disk, however small the log is. */
+  #isTooDirty = false;
 
   constructor(setup: LogBoundSetup) {
     this.#setup = setup;
@@ -111,7 +112,7 @@ export class LogBound {
     return isOff ? Number.POSITIVE_INFINITY : reserve.budget.limit;
   }
 
-  /** `raft.log-max-file-size`, or less if disk space is short. */
+  /** `raft.log-max-file-size`, or less if disk space is low. */
   get maxFileSize(): number {
     return Math.min(this.#setup.settings.raftLogMaxFileSize, this.diskLimit);
   }
@@ -121,7 +122,7 @@ export class LogBound {
     return this.#setup.store.bytes - this.#retained.bytes;
   }
 
-  /** Called periodically, and when a cut begins. */
+  /** Recomputes the limits. It is called periodically, and when a log compaction begins. */
   poll(): void {
     const { store, disk, settings, reserve, isWitness, cutting, isFailing } = this.#setup;
     const { log } = store;
@@ -130,7 +131,7 @@ export class LogBound {
     const least = isWitness ? saved : 0;
     const { diskLimit } = this;
     const usual = Math.min(Math.max(logLimit(settings), least), diskLimit);
-    this.#isOverdrawn = this.#setup.unsaved() > FULL * diskLimit && !isFailing();
+    this.#isTooDirty = this.#setup.unsaved() > FULL * diskLimit && !isFailing();
     const retained = this.#retained;
     const spare =
       log.full === null && diskLimit > usual && !reserve.isLow ? diskLimit - usual / 2 : 0;
@@ -142,11 +143,11 @@ export class LogBound {
     this.#pace(this.limit * FULL);
     const base = cutting();
     if (base === null || log.isSegmented) return;
-    // Each new entry goes into both files.
-    this.#allowed = Math.min(this.#allowed, (this.limit * FULL_WITH_COPY + this.#gain(base)) / 2);
+    // While a single file is being copied, each new entry goes into both files.
+    this.#allowed = Math.min(this.#allowed, (this.limit * FULL_WITH_COPY + this.#freed(base)) / 2);
   }
 
-  /** Grants the room up to `most` in step with the work that will free it. */
+  /** Lets the log grow towards `most` bytes in step with the work that will shrink it again. */
   #pace(most: number): void {
     const { raft, progress, delay } = this.#setup;
     const snapshot = progress();
@@ -155,21 +156,21 @@ export class LogBound {
     if (this.waiting.poll(raft.now, snapshot !== null, waited)) this.#setup.warn(SLOWED_DOWN);
     this.#hasHeldAppend = false;
     const { bytes } = this;
-    const least = this.#brisk;
-    // Half of the room is kept for the snapshot that follows a compaction.
+    const least = this.#pacedFrom;
+    // Half of the growth is kept for the snapshot that follows the store's compaction.
     const half = { bytes, least, most: (least + most) / 2 };
-    const ofCompaction = this.#pacingOfDelay.allowed(compaction, half);
+    const ofCompaction = this.#compactionPacing.allowed(compaction, half);
     const ofSnapshot = this.#pacing.allowed(snapshot, { bytes, least, most });
     this.#allowed = compaction === null ? ofSnapshot : ofCompaction;
   }
 
-  get #brisk(): number {
-    return this.limit * (this.waiting.isOutpaced ? BRISK - 1 + EARLY_START : BRISK);
+  get #pacedFrom(): number {
+    return this.limit * (this.waiting.isOutpaced ? PACED - 1 + EARLY_START : PACED);
   }
 
   /**
-   * A snapshot or a cut has failed. If writers depend on it they stop waiting, and the verdict decides
-   * whether they are refused. An earlier failure may have had a cause that is gone by then.
+   * A snapshot or a log compaction has failed. If writers depend on it they stop waiting, and the verdict
+   * decides whether they are refused. While the log has space a failure is ignored, as its cause may pass.
    */
   failed(): void {
     this.hasGivenUp ||= this.urgency === 'all';
@@ -177,7 +178,7 @@ export class LogBound {
 
   /** Whether this node leads, and must not append what can wait. */
   get holdsWrites(): boolean {
-    return (this.bytes > this.#allowed || this.#isOverdrawn) && this.#setup.raft.role === 'leader';
+    return (this.bytes > this.#allowed || this.#isTooDirty) && this.#setup.raft.role === 'leader';
   }
 
   /**
@@ -186,35 +187,35 @@ export class LogBound {
    */
   holdsAppend(commit: LogIndex, coming: number): boolean {
     const { raft } = this.#setup;
-    if (this.#isOverdrawn || this.excused.includes(raft.self)) return true;
+    if (this.#isTooDirty || this.excused.includes(raft.self)) return true;
     if (this.bytes + coming <= this.#allowed || this.#awaitsCommit) return false;
-    const holds = this.#gain(Math.min(commit, raft.commit)) > 2 * LITTLE * this.limit;
+    const holds = this.#freed(Math.min(commit, raft.commit)) > 2 * LITTLE * this.limit;
     this.#hasHeldAppend ||= holds;
     return holds;
   }
 
   get urgency(): Urgency {
     const { bytes } = this;
-    if (this.#isOverdrawn || bytes > Math.min(PRESSED * this.limit, this.#allowed)) return 'all';
-    return bytes > this.#brisk || this.#setup.reserve.isLow ? 'some' : 'none';
+    if (this.#isTooDirty || bytes > Math.min(URGENT * this.limit, this.#allowed)) return 'all';
+    return bytes > this.#pacedFrom || this.#setup.reserve.isLow ? 'some' : 'none';
   }
 
-  /** Whether the log is nearly full or retains much in vain, and the snapshot's age prevents a cut. */
+  /** Whether the log should be compacted, but the snapshot is too old for that to free much. */
   get needsSnapshot(): boolean {
     const index = this.#setup.disk.stored?.meta.index ?? 0;
     const { isNeeded, bytes } = this.#retained;
-    const wantsCut = this.urgency === 'all' || (!isNeeded && bytes > RETAINED * this.limit);
-    return wantsCut && this.#isOld(index, this.#setup.applied());
+    const shouldCompact = this.urgency === 'all' || (!isNeeded && bytes > RETAINED * this.limit);
+    return shouldCompact && this.#isOld(index, this.#setup.applied());
   }
 
-  /** Whether a cut through `base` frees enough to be worth it. */
+  /** Whether a compaction through `base` frees enough to be worth it. */
   gains(base: number): boolean {
-    return this.#gain(base) > LITTLE * this.limit;
+    return this.#freed(base) > LITTLE * this.limit;
   }
 
   /**
-   * Where to cut with a snapshot of `index`: at `wanted` if there is room for that copy, or else as late
-   * as possible. Null: the copy would be too large, and will be smaller later.
+   * Returns the last entry to drop, given a snapshot of `index`: `wanted` if a copy of the rest fits, or else
+   * `index`. Null postpones the compaction, because its copy is too large and will be smaller later.
    */
   baseFor(index: number, wanted: number): number | null {
     const { raft, store } = this.#setup;
@@ -222,13 +223,13 @@ export class LogBound {
     assert(wanted <= index, 'only entries that a snapshot has are dropped');
     // Entries that are not in the file yet will go into both.
     const bytes = this.bytes + store.bytes - log.bytes;
-    if (bytes + log.bytesAfter(wanted) <= ROOMY_WITH_COPY * this.limit) return wanted;
+    if (bytes + log.bytesAfter(wanted) <= USUAL_WITH_COPY * this.limit) return wanted;
     const copy = log.isSegmented ? 0 : log.bytesAfter(index);
     if (bytes + copy <= FULL_WITH_COPY * this.limit || copy <= LITTLE * this.limit) return index;
     return this.#isOld(index, raft.commit) || this.#awaitsCommit ? null : index;
   }
 
-  /** Lowers the `base` of a cut for the members whose entries fit. Null: nothing should be cut. */
+  /** Lowers a compaction's `base` for lagging members whose entries fit. Null means not to compact. */
   retain(base: number, skipped: readonly NodeId[]): number | null {
     const { log } = this.#setup.store;
     const retained = this.#retained;
@@ -236,14 +237,14 @@ export class LogBound {
       index >= log.base.index &&
       this.#bytesUpTo(base) - this.#bytesUpTo(index) <= retained.maxBytes;
     const needed = Math.min(base, ...this.#setup.positions(skipped).filter(fits));
-    const canCut =
-      log.isSegmented || log.bytes + log.bytesAfter(needed) <= ROOMY_WITH_COPY * this.limit;
-    retained.isNeeded = needed < base && (canCut || fits(log.base.index));
+    const canCompact =
+      log.isSegmented || log.bytes + log.bytesAfter(needed) <= USUAL_WITH_COPY * this.limit;
+    retained.isNeeded = needed < base && (canCompact || fits(log.base.index));
     if (!retained.isNeeded) return base;
-    // Following a member with one small cut after another would keep the next snapshot from starting.
+    // A series of small compactions behind a lagging member would keep the next snapshot from starting.
     if (base <= retained.through && !this.gains(base)) return null;
     retained.through = Math.max(retained.through, base);
-    return canCut ? needed : null;
+    return canCompact ? needed : null;
   }
 
   /** Returns true once when many retained entries are no longer needed. */
@@ -254,7 +255,7 @@ export class LogBound {
     return !this.#retained.isNeeded;
   }
 
-  #gain(base: number): number {
+  #freed(base: number): number {
     return Math.max(0, this.#bytesUpTo(base) - this.#retained.bytes);
   }
 
@@ -264,8 +265,8 @@ export class LogBound {
   }
 
   /**
-   * Much of the log is not known to be committed, as after a restart, so a cut would have to copy it.
-   * It may take an append to learn better.
+   * Whether much of the log is not known to be committed, as after a restart, so that a compaction would have
+   * to copy it. Appends must then pass, because they bring the commit index.
    */
   get #awaitsCommit(): boolean {
     const { raft, store, disk } = this.#setup;

@@ -18,11 +18,11 @@ import {
 
 /** Milliseconds between attempts to write what waits for space. */
 export const SPACE_RETRY_INTERVAL = 100;
-/** Writes to a nearly full disk fail and succeed in turn. The lack of space is over after so many good ms. */
+/** Writes to a nearly full disk fail and succeed in turn, so it counts as full for this many more ms. */
 const SPACE_CONFIRM_INTERVAL = 300;
 /** A leader whose disk is stuck tries to hand over once in this many election timeouts. */
 const HANDOVER_ELECTIONS = 5;
-/** A disk that has not answered for this many election timeouts hangs. */
+/** A disk counts as hanging once a sync has taken this many election timeouts. */
 const HANGING_ELECTIONS = 3;
 /** Milliseconds between log lines about a shortage: a node at the edge of its reserve crosses it often. */
 const LOG_INTERVAL = 5000;
@@ -48,23 +48,23 @@ export class LogSpace {
   /** The disk's state as it was logged. A full disk counts until writes have succeeded for a while. */
   #disk: { readonly state: DiskState; readonly since: number } = { state: 'ok', since: 0 };
   #logged = { shortage: '', at: Number.NEGATIVE_INFINITY };
-  /** Whoever adds a callback waits for it before adding another. */
+  /** The callbacks of {@link whenRoom}. They are few: a caller waits for one before it adds another. */
   readonly #waiting: (() => void)[] = [];
   #retryAt = 0;
   #handOverAt = 0;
-  #entryAt = 0;
+  #probeAt = 0;
 
   constructor(setup: LogSpaceSetup) {
     this.#setup = setup;
     this.reports = new SpaceReports(setup.peers);
     this.#relief = new Relief(setup);
-    this.#verdict = this.#judge();
+    this.#verdict = this.#measure();
   }
 
-  /** The log and the disk can fill between two polls, and then the very next write must know. */
+  /** The verdict is renewed if the log or the disk has filled since the poll: the next write must know. */
   get verdict(): Verdict {
     if (this.#holdsWrites !== this.#verdict.mustWait || this.status !== this.own.disk)
-      this.#verdict = this.#judge();
+      this.#verdict = this.#measure();
     return this.#verdict;
   }
 
@@ -73,7 +73,7 @@ export class LogSpace {
     return bound.holdsWrites || laggards.holdsWrites;
   }
 
-  /** The verdict's refusals do not apply during a transfer of leadership: writes wait for the successor. */
+  /** The error for all writes, or null. During a leadership transfer they wait for the successor instead. */
   get refusal(): ErrorReply | null {
     if (this.#verdict.refusal === null && this.status === this.own.disk) return null;
     const { raft } = this.#setup;
@@ -94,7 +94,7 @@ export class LogSpace {
     return this.#setup.store.log.full !== null;
   }
 
-  /** Nothing becomes durable here at the moment. */
+  /** Whether the disk is full or hangs, so that nothing becomes durable. */
   get isStuck(): boolean {
     return this.status !== 'ok';
   }
@@ -116,23 +116,23 @@ export class LogSpace {
     return this.isFull ? this.#retryAt : Number.POSITIVE_INFINITY;
   }
 
-  /** Whether the leader goes on without this member, because it is slow or short of storage. */
+  /** Whether the leader goes on without this member, because it is slow or lacks storage. */
   isLeftBehind(id: NodeId): boolean {
     const { raft, snapshots } = this.#setup;
     if (raft.role !== 'leader') return this.reports.of(raft.leader).excused.includes(id);
     return this.#verdict.excused.includes(id) || snapshots.laggards.slow.includes(id);
   }
 
-  /** For a writer that is no client: calls back once writes need not wait. */
+  /** Calls back once writes need not wait. This is for writers other than clients, such as slot moves. */
   whenRoom(callback: () => void): void {
     if (this.verdict.mustWait || this.#waiting.length > 0) this.#waiting.push(callback);
     else callback();
   }
 
-  /** Whether the leader should append an entry of its own now. */
+  /** Whether the leader should append an entry now, to probe its disk or for the sake of {@link Relief}. */
   takeEntryRequest(now: number): boolean {
-    if (now < this.#entryAt) return false;
-    this.#entryAt = now + PROBE_INTERVAL;
+    if (now < this.#probeAt) return false;
+    this.#probeAt = now + PROBE_INTERVAL;
     return true;
   }
 
@@ -143,23 +143,23 @@ export class LogSpace {
     this.#pollDisk(now);
     bound.poll();
     laggards.poll((id) => this.reports.of(id).disk === 'ok' && !isShort(this.reports.of(id).state));
-    this.#verdict = this.#judge();
+    this.#verdict = this.#measure();
     const { excused, mustWait } = this.#verdict;
     const { state, limit } = this.own;
     const isExcused = isShort(state) && raft.role !== 'leader' && this.isLeftBehind(raft.self);
     bound.excused = isExcused ? [raft.self] : excused;
     const isLimited = limit < logLimit(settings) && bound.limit < Number.POSITIVE_INFINITY;
     const leftBehind = [...excused, ...laggards.slow];
-    const hasNews = state !== 'ample' || isLimited || leftBehind.length > 0;
-    this.reports.exchange(hasNews ? { ...this.own, excused: leftBehind } : null, now);
-    if (this.#relief.poll(this.#peers ?? [])) this.#entryAt = now;
-    else if (!mustWait) this.#entryAt = now + PROBE_INTERVAL;
+    const mustReport = state !== 'ample' || isLimited || leftBehind.length > 0;
+    this.reports.exchange(mustReport ? { ...this.own, excused: leftBehind } : null, now);
+    if (this.#relief.poll(this.#peers ?? [])) this.#probeAt = now;
+    else if (!mustWait) this.#probeAt = now + PROBE_INTERVAL;
     this.#logShortage(now);
     this.#handOver(now);
     if (!mustWait) for (const callback of this.#waiting.splice(0)) callback();
   }
 
-  #judge(): Verdict {
+  #measure(): Verdict {
     const { raft, snapshots, settings } = this.#setup;
     const { reserve, bound, checkpoints } = snapshots;
     const { largestEntry, budget } = reserve;

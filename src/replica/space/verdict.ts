@@ -30,13 +30,13 @@ export const NO_SPACE_FOR_ENTRY: ErrorReply = new ErrorReply(
 /** The share of the log's limit for entries that are not applied, which no compaction can drop. */
 export const UNAPPLIED: number = 1 / 4;
 
-/** Another member, as its leader sees it. */
+/** The storage of another member, as its leader sees it. */
 export interface PeerStorage {
   readonly id: NodeId;
   readonly match: number;
   readonly isVoter: boolean;
   readonly isWitness: boolean;
-  /** Whether the leader can count on it for commits. */
+  /** The member is connected, has answered lately and is not slow, so commits can rely on it. */
   readonly isAvailable: boolean;
   readonly report: SpaceReport;
 }
@@ -54,18 +54,18 @@ export interface Measurements {
 }
 
 export interface Verdict {
-  /** The error for every write, and the one for writes that add data. Null admits them. */
+  /** The errors for all writes, and for writes that add data. Null admits those writes. */
   readonly refusal: ErrorReply | null;
   readonly growthRefusal: ErrorReply | null;
-  /** Writes that are not refused wait if this is set, or if more bytes than that are not applied. */
+  /** Admitted writes wait while `mustWait` is set, or more than `maxUnapplied` bytes are not applied. */
   readonly mustWait: boolean;
   readonly maxUnapplied: number;
-  /** A write is refused if it is larger than this, or deletes less than that for each of its bytes. */
+  /** A write is refused if it exceeds `largestEntry`, or deletes less than `leastGain` times its size. */
   readonly largestEntry: number;
   readonly leastGain: number;
-  /** The members that are short of storage, and that the leader commits without. */
+  /** The members whose disk is low or whose snapshots fail, and that the leader commits without. */
   readonly excused: readonly NodeId[];
-  /** A member that could take the writes which this leader refuses, or 0. */
+  /** A member that could take the writes which this leader refuses, or 0 if there is none. */
   readonly successor: NodeId;
 }
 
@@ -78,7 +78,7 @@ export function storageVerdict(measured: Measurements): Verdict {
   const reports = [...(measured.isVoter ? [own] : []), ...voters.map(({ report }) => report)];
   const allowed = (of: (report: SpaceReport) => number): number =>
     Math.min(of(own), ofMajority(reports.map(of)));
-  const short = shortage === 'none' ? peers?.filter(({ report }) => isShort(report.state)) : [];
+  const excused = shortage === 'none' ? peers?.filter(({ report }) => isShort(report.state)) : [];
   const successors = shortage === ofGroup ? [] : voters.filter(canLead);
   const verdict: Verdict = {
     refusal: peers === null ? null : refusalOf(measured, shortage === 'failing'),
@@ -86,12 +86,12 @@ export function storageVerdict(measured: Measurements): Verdict {
     mustWait: peers !== null && measured.isLogFull,
     maxUnapplied: UNAPPLIED * allowed(({ limit }) => Math.min(limit, measured.logLimit)),
     largestEntry: allowed(({ largestEntry }) => largestEntry),
-    // This is negated, because here the lower number allows more.
+    // A lower gain allows more, so it is negated to be compared like the other limits.
     leastGain: -allowed(({ leastGain }) => -leastGain),
-    excused: short?.map(({ id }) => id) ?? [],
+    excused: excused?.map(({ id }) => id) ?? [],
     successor: successors.sort((a, b) => b.match - a.match)[0]?.id ?? NO_NODE,
   };
-  const excusedVoters = voters.filter((one) => one.isAvailable && short?.includes(one));
+  const excusedVoters = voters.filter((one) => one.isAvailable && excused?.includes(one));
   assert(2 * excusedVoters.length <= voters.length, 'only a minority is excused');
   assert(verdict.successor === NO_NODE || isShort(own.state), 'only a short leader hands over');
   return verdict;
@@ -113,9 +113,9 @@ export function isShort(state: SpaceState | null): state is 'low' | 'failing' {
 }
 
 /**
- * Judges by the states of all voters; null stands for one that is out of reach. A group goes on without
- * short nodes only if a majority has ample space. Equal volumes fill together, and a node that was left
- * behind just before would have no room for the snapshot that it then needs.
+ * Returns the group's shortage, given the states of all voters; null stands for an unavailable one. A group
+ * goes on without nodes that are low on space only if a majority has ample space. Equal volumes fill
+ * together, and a node that was left behind just before could not store the snapshot that it then needs.
  */
 export function verdictOf(voters: readonly (SpaceState | null)[]): 'none' | 'low' | 'failing' {
   const isMajority = (...states: (SpaceState | null)[]): boolean =>
