@@ -20,7 +20,7 @@ const MARK_SYNC_INTERVAL = 1000;
 interface MarkFileSetup {
   readonly files: Files;
   readonly log: Log;
-  /** What the last process left for this log. */
+  /** The mark that the previous process left for this log. */
   readonly found: Mark | null;
   readonly bootId: number;
   readonly settings: { readonly raftLogFsync: boolean };
@@ -30,8 +30,8 @@ interface MarkFileSetup {
 }
 
 /**
- * Keeps the mark up to date. The last entry is written before it is acknowledged, and synced later; a
- * term or vote is synced alongside the log. The mark is a second copy, so the node runs on without it.
+ * Keeps the mark up to date: a second copy of term, vote and the last durable entry, which the node can run
+ * without. The entry is written before it is acknowledged, and synced later; term and vote with the log.
  */
 export class MarkFile {
   readonly #setup: MarkFileSetup;
@@ -42,9 +42,9 @@ export class MarkFile {
   #base: Base;
   #isDirty = false;
   #isSyncing = false;
-  /** Syncs that must end before term and vote are durable here. */
-  #owed = 0;
-  /** Callbacks that wait for them: one for each step in the core's disk queue. */
+  /** How many syncs must end before term and vote are durable in this file. */
+  #syncsNeeded = 0;
+  /** The callbacks that wait for those syncs, one for each step in the core's disk queue. */
   readonly #waiting: (() => void)[] = [];
   #syncAt = 0;
   #hasWarned = false;
@@ -74,7 +74,7 @@ export class MarkFile {
     this.#write(0);
   }
 
-  /** The log is about to be given this term and vote. */
+  /** Stores a term and vote that the log is about to be given. */
   promise(hardState: HardState): void {
     const { term, vote } = this.#state.hardState;
     if (hardState.term === term && hardState.vote === vote) return;
@@ -83,7 +83,7 @@ export class MarkFile {
     this.syncNow();
   }
 
-  /** The log has made entries durable that it was given in `term`. */
+  /** Records the log's last durable entry. `term` is the node's term when the log was given that entry. */
   stored(log: Log, term: number): void {
     const state = this.#state;
     state.index = log.durableIndex;
@@ -101,7 +101,7 @@ export class MarkFile {
 
   /** Whether term and vote are durable here, and no earlier callback waits. */
   get isDurable(): boolean {
-    return this.#owed === 0 && this.#waiting.length === 0;
+    return this.#syncsNeeded === 0 && this.#waiting.length === 0;
   }
 
   whenDurable(callback: () => void): void {
@@ -109,7 +109,7 @@ export class MarkFile {
     else this.#waiting.push(callback);
   }
 
-  /** Periodic work. */
+  /** Syncs the mark once a second if it has changed, or tries to open it again after a failure. */
   turn(now: number, log: Log): void {
     // A compaction may have copied entries, under the current term.
     if (log.base !== this.#base) this.stored(log, this.#state.hardState.term);
@@ -131,7 +131,7 @@ export class MarkFile {
     return true;
   }
 
-  /** After the log is closed. */
+  /** Records a clean shutdown, and closes the file. The log must be closed first. */
   close(done: () => void): void {
     this.#state.isClosed = true;
     this.syncNow();
@@ -177,7 +177,7 @@ export class MarkFile {
   syncNow(): void {
     if (this.#file === null) return;
     if (this.#setup.settings.raftLogFsync || this.#state.isClosed)
-      this.#owed = this.#isSyncing ? 2 : 1;
+      this.#syncsNeeded = this.#isSyncing ? 2 : 1;
     if (this.#isSyncing) this.#write(0);
     else this.#sync();
   }
@@ -195,18 +195,18 @@ export class MarkFile {
       this.#isSyncing = false;
       if (this.#file !== file) file.close();
       else if (error !== null) this.#failed(error);
-      if (this.#owed > 0) this.#owed--;
-      if (this.#owed > 0) this.#sync();
+      if (this.#syncsNeeded > 0) this.#syncsNeeded--;
+      if (this.#syncsNeeded > 0) this.#sync();
       else this.#release();
     });
   }
 
   #release(): void {
-    this.#owed = 0;
-    while (this.#owed === 0 && this.#waiting.length > 0) this.#waiting.shift()?.();
+    this.#syncsNeeded = 0;
+    while (this.#syncsNeeded === 0 && this.#waiting.length > 0) this.#waiting.shift()?.();
   }
 
-  /** A mark that is no longer kept would vouch for too little, so it must go. */
+  /** Renames the mark away: once it is outdated, it would hide the loss of newer entries. */
   #failed(error: unknown): void {
     const { files, log, warn } = this.#setup;
     this.#closeFile();

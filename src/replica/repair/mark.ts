@@ -20,7 +20,7 @@ export interface MarkIdentity {
   readonly secret: string;
 }
 
-/** What a node has promised, kept apart from its log so that the log's losses show. See FORMAT.md. */
+/** A node's term, vote and last entry, kept apart from its log so that losses show. See FORMAT.md. */
 export interface MarkState {
   readonly contentVersion: number;
   readonly hardState: HardState;
@@ -29,13 +29,13 @@ export interface MarkState {
   readonly term: number;
   /** The node's term when it last stored entries. */
   readonly writtenInTerm: number;
-  /** `ProcessFacts.bootId`; 0: this copy may lag even without a reboot. */
+  /** The machine's `ProcessFacts.bootId`, or 0 if this copy may lag even without a reboot. */
   readonly bootId: number;
   readonly isClosed: boolean;
   readonly hasPeers: boolean;
-  /** `raft.log-fsync` */
+  /** The value of `raft.log-fsync`. */
   readonly waitsForDisk: boolean;
-  /** These two repeat what other files say, which may get lost as well. */
+  /** `needsLogin` and `floor` repeat what other files say, because those may get lost as well. */
   readonly needsLogin: boolean;
   readonly floor: Position | null;
 }
@@ -54,7 +54,7 @@ export function disabledMarkPath(logPath: string): string {
 /** From this feature level on, only releases that keep the mark can have written to a log. */
 export const MARK_LEVEL = 3;
 
-/** The fields that never change. {@link encodeState} completes it. */
+/** Encodes the fields that never change. {@link encodeState} fills in the others. */
 export function encodeIdentity({ clusterId, nodeId, secret }: MarkIdentity): Buffer {
   const bytes = Buffer.alloc(MARK_BYTES);
   bytes.write(MAGIC, 0, 'latin1');
@@ -84,7 +84,7 @@ export function encodeState(bytes: Buffer, state: MarkState): Buffer {
   return bytes;
 }
 
-/** Null: these bytes are no mark. */
+/** Returns null if the bytes are damaged, or are no mark. */
 export function decodeMark(bytes: Buffer): Mark | null {
   if (bytes.length < MARK_BYTES || bytes.toString('latin1', 0, 8) !== MAGIC) return null;
   if (bytes.readUInt32LE(8) !== crc32c(bytes, CHECKED_FROM, MARK_BYTES, 0) >>> 0) return null;
@@ -111,7 +111,7 @@ export function decodeMark(bytes: Buffer): Mark | null {
   };
 }
 
-/** The copies that are sound, the newest first. */
+/** Returns the mark's intact copies, the newest first. */
 export function readMarks(files: Pick<Files, 'exists' | 'open'>, logPath: string): Mark[] {
   if (!files.exists(markPath(logPath))) return [];
   const file = files.open(markPath(logPath), { create: false });
@@ -146,7 +146,7 @@ export function isBehind(end: LogEnd, mark: Mark, bootId: number): boolean {
   return end.lastTerm < mark.writtenInTerm && !end.has(mark.index, mark.term);
 }
 
-/** What a log lacks by its node's mark; null: nothing. */
+/** Describes what a log has lost according to its node's mark, or returns null if it has lost nothing. */
 export function lossOf(
   end: LogEnd & Omit<MarkIdentity, 'secret'>,
   mark: Mark | null,

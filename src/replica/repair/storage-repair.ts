@@ -18,7 +18,7 @@ import { Scrubber, type ScrubSettings } from './scrubber.ts';
 const STALL_TIMEOUT = 5000;
 /** Milliseconds between two attempts to get rid of damaged files. */
 const PURGE_INTERVAL = 250;
-const MAKING_WAY = "its files have made room for the leader's snapshot";
+const DISCARDED_FOR_SPACE = "its files have made room for the leader's snapshot";
 
 /** What a start has found beside log and snapshot. */
 export interface Findings {
@@ -26,7 +26,7 @@ export interface Findings {
   readonly mark: Mark | null;
   readonly floor: Position | null;
   readonly salvage: Salvage | null;
-  /** What is being repaired; null: nothing. */
+  /** A description of the damage that was found, or null. */
   readonly damage: string | null;
 }
 
@@ -46,7 +46,7 @@ interface StorageRepairSetup extends RefillSetup {
   readonly settings: ScrubSettings & { readonly raftLogFsync: boolean };
   readonly events: RepairEvents;
   readonly isWitness: boolean;
-  /** Null: nothing is kept on disk. */
+  /** This is null if nothing is kept on disk. */
   readonly findings: Findings | null;
   readonly applied: () => LogIndex;
 }
@@ -59,15 +59,15 @@ export class StorageRepair {
   readonly #setup: StorageRepairSetup;
   readonly refill: Refill;
   readonly scrubber: Scrubber;
-  /** What is being repaired; null: nothing. */
+  /** A description of what is being repaired, or null. */
   problem: string | null = null;
-  /** No sound copy can be reached. */
+  /** No node with the missing entries can be reached. */
   isStalled = false;
-  /** Since the process started. */
+  /** How often damage was found, and how often it was repaired, since the process started. */
   damages = 0;
   repairs = 0;
   last: { readonly what: string; readonly at: number } | null = null;
-  /** The log has all that it once had from this entry on; infinite until it has. */
+  /** The index at which the log had regained all its lost entries. It is infinite until then. */
   restoredIndex: number;
   #progress = { last: -1, at: 0 };
   /** The damaged log, and the entry up to which it must be compacted. */
@@ -75,9 +75,9 @@ export class StorageRepair {
   #isRemoving = false;
   #removeAt = 0;
   #discardsSnapshot = false;
-  /** Where the log ends that is being given up; null: it is not. */
+  /** The floor to restart with while log and snapshot are being given up, or else null. */
   #giveUpAt: Position | null = null;
-  /** That log has entries which must not come back. */
+  /** The log that is given up has entries which must not come back. */
   #isForked = false;
   #isEnding = false;
 
@@ -100,12 +100,12 @@ export class StorageRepair {
       warn: (text) => events.warning(text),
     });
     store.onDamage = disk.onDamage = (what) => {
-      this.#found(what);
+      this.#reportDamage(what);
       touch();
     };
     disk.moveDamaged = () => findings.damaged.moveSnapshot(disk.path);
-    if (findings.damaged.isForSpace) this.problem = MAKING_WAY;
-    else if (findings.damage !== null) this.#found(findings.damage);
+    if (findings.damaged.isForSpace) this.problem = DISCARDED_FOR_SPACE;
+    else if (findings.damage !== null) this.#reportDamage(findings.damage);
     if (findings.salvage !== null) roster.suggest(salvagedMembers(findings.salvage) ?? []);
   }
 
@@ -114,7 +114,7 @@ export class StorageRepair {
     return this.isStalled ? 'stalled' : 'repairing';
   }
 
-  /** Whether this node's memory is the only sound copy, so that it should not stop yet. */
+  /** Whether this node's memory is the only intact copy of the data, so that it should not stop yet. */
   get isOnlyCopy(): boolean {
     return this.problem !== null && !this.#hasPeers && this.#setup.raft.floor === null;
   }
@@ -128,14 +128,14 @@ export class StorageRepair {
     return raft.floor !== null && findings?.mark?.hasPeers !== false;
   }
 
-  /** Periodic work. May stop the node. */
+  /** Continues a repair, or else scrubs the files. This may stop the node. */
   turn(now: number): void {
     const { findings, store, snapshots } = this.#setup;
     if (this.#isEnding) return;
     this.refill.turn(now);
     if (findings === null) return;
     store.mark?.turn(now, store.log);
-    if (snapshots.mustMakeWay) this.#makeWay(findings.damaged);
+    if (snapshots.mustMakeWay) this.#discardForSpace(findings.damaged);
     else if (this.problem !== null) this.#repair(now, findings.damaged);
     else if (!snapshots.isLoading && !snapshots.isInstalling) this.scrubber.turn(now);
   }
@@ -145,7 +145,7 @@ export class StorageRepair {
     return this.#giveUpAt !== null;
   }
 
-  /** After log and snapshot are closed. */
+  /** Discards what was given up, and closes the mark. Log and snapshot must be closed first. */
   close(done: () => void): void {
     const { snapshots, store, findings } = this.#setup;
     if (this.#discardsSnapshot) snapshots.disk.moveDamaged();
@@ -178,7 +178,7 @@ export class StorageRepair {
     if (isKnown || raft.floor === null) return;
     this.restoredIndex = Number.POSITIVE_INFINITY;
     store.mark?.syncNow();
-    this.#found(
+    this.#reportDamage(
       `the log lacks entry ${acknowledged.index}, which this node has acknowledged, so its files were put ` +
         'back to an older state',
     );
@@ -202,7 +202,7 @@ export class StorageRepair {
     this.#isEnding = true;
   }
 
-  #found(what: string): void {
+  #reportDamage(what: string): void {
     const { events, world } = this.#setup;
     events.warning(`Storage damage found: ${what}. Check this node's disk`);
     if (this.problem === null) this.damages++;
@@ -213,7 +213,7 @@ export class StorageRepair {
   #scrubMark(): void {
     const { store } = this.#setup;
     if (store.mark?.scrub() === true)
-      this.#found(`${markPath(store.log.path)} is damaged or missing`);
+      this.#reportDamage(`${markPath(store.log.path)} is damaged or missing`);
   }
 
   #repair(now: number, damaged: DamagedFiles): void {
@@ -230,13 +230,13 @@ export class StorageRepair {
     this.#removeAt = now + PURGE_INTERVAL;
     const isDone = isSound && !snapshots.isLoading && store.log.isInPlace;
     // The new files may need the space of the damaged ones, and a leader has all that those have.
-    const isShort = space.isFull || checkpoints.history.lacksSpace || reserve.hasRefusedOffer;
-    const isLed = raft.trustsLeader && this.#hasPeers;
-    if (isDone || (isLed && isShort)) {
+    const lacksSpace = space.isFull || checkpoints.history.lacksSpace || reserve.hasRefusedOffer;
+    const hasLeader = raft.trustsLeader && this.#hasPeers;
+    if (isDone || (hasLeader && lacksSpace)) {
       this.refill.salvage = null;
       damaged.removeLogs();
     }
-    if (isDone || isLed || isShort) this.#removeSnapshots(damaged);
+    if (isDone || hasLeader || lacksSpace) this.#removeSnapshots(damaged);
     if (isDone) this.#repaired(damaged);
   }
 
@@ -246,11 +246,11 @@ export class StorageRepair {
   }
 
   /** Gives up log and snapshot and starts again, as a node that has lost them would (SPEC, D6). */
-  #makeWay(damaged: DamagedFiles): void {
+  #discardForSpace(damaged: DamagedFiles): void {
     const { raft, snapshots, events } = this.#setup;
     snapshots.mustMakeWay = false;
-    const isAtWork = snapshots.isLoading || snapshots.isInstalling;
-    if (isAtWork || snapshots.receiver.progress !== null) return;
+    const isBusy = snapshots.isLoading || snapshots.isInstalling;
+    if (isBusy || snapshots.receiver.progress !== null) return;
     if (!this.#attempt(() => damaged.markAsForSpace())) return;
     this.#isEnding = true;
     this.#giveUpAt = { index: raft.last, term: raft.termAt(raft.last) ?? raft.term };
@@ -280,7 +280,7 @@ export class StorageRepair {
     else events.unfit(`Cannot start: ${what}. No other node has a copy. Restore a backup`);
   }
 
-  /** Takes a snapshot, and compacts the log up to it whoever may lag, until nothing damaged is left. */
+  /** Takes snapshots and compacts the log, even if members lag, until no damaged entry is left. */
   #purgeLog(now: number): void {
     const { raft, store, snapshots, peers, applied } = this.#setup;
     const { checkpoints, disk } = snapshots;
