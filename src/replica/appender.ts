@@ -47,7 +47,7 @@ export interface StreamSettings extends DataLimits {
  */
 export class StreamSettingsWatch {
   readonly #settings: StreamSettings;
-  /** Term in which the settings were last checked, and their values then. */
+  /** The term in which the settings were last checked, and their values then. */
   #term: Term = NO_TERM;
   #entries = 0;
   #bytes = 0;
@@ -57,8 +57,8 @@ export class StreamSettingsWatch {
   }
 
   /**
-   * What must be appended before a client's command; null, nearly always: nothing. `inForce`: the
-   * limits in the keyspace, in which all entries of earlier terms are applied.
+   * Returns the command to append before a client's if the settings have changed, or else null. `inForce` are
+   * the keyspace's limits, with all entries of earlier terms applied.
    */
   news(term: Term, inForce: StreamLimits): Args | null {
     const { streamNodeMaxEntries: entries, streamNodeMaxBytes: bytes } = this.#settings;
@@ -85,7 +85,7 @@ export const TIME_ENTRY_INTERVAL = 100;
 const EMPTY = Buffer.alloc(0);
 const OWN_HEADER = new EntryHeader();
 
-/** A leader's own entries: always both a place in the core's log and the bytes in the store. */
+/** Appends a leader's entries. Each gets its index from the core, and its bytes go into the store. */
 export class Appender {
   readonly #raft: Raft;
   readonly #store: LogStore;
@@ -101,8 +101,8 @@ export class Appender {
   /** Test hook: if false, expired keys are deleted only when a read finds them. */
   activeExpire = true;
   #lastTimeEntry = Number.NEGATIVE_INFINITY;
-  /** The last advance that this node has appended. */
-  #advance: { readonly term: Term; readonly offset: number } = { term: NO_TERM, offset: 0 };
+  /** The last jump of the log's time (`advanceTime()`) that this node has appended. */
+  #lastJump: { readonly term: Term; readonly offset: number } = { term: NO_TERM, offset: 0 };
 
   constructor(setup: {
     readonly raft: Raft;
@@ -125,16 +125,16 @@ export class Appender {
     this.#dataLimits = new DataLimitsWatch(setup.settings);
   }
 
-  /** Time for an entry; never before that of an applied one. */
+  /** Returns the time for a new entry, which is never before that of an applied one. */
   #time(): number {
     return Math.max(this.#clock.read(), this.#keyspace.clock);
   }
 
-  /** Appends a client's command. All entries of earlier terms are applied. */
+  /** Appends a client's command. All entries of earlier terms must have been applied. */
   command(proposal: Proposal, args: Args): LogIndex {
     const { term } = this.#raft;
-    const news = this.#streamSettings.news(term, this.#keyspace.streamLimits);
-    if (news !== null) this.own(news);
+    const update = this.#streamSettings.news(term, this.#keyspace.streamLimits);
+    if (update !== null) this.own(update);
     this.announceLimits();
     const header = proposal.header ?? this.#plainHeader;
     header.db = proposal.db;
@@ -150,7 +150,7 @@ export class Appender {
     return index;
   }
 
-  /** Appends the leader's data limits if they have changed. Returns its last entry with them. */
+  /** Appends the data limits if they have changed. Returns this term's last entry with limits, or 0. */
   announceLimits(): LogIndex {
     const limits = this.#dataLimits.news(this.#raft.term, this.#keyspace);
     if (limits !== null) this.#limitsAt = { index: this.own(limits), term: this.#raft.term };
@@ -164,31 +164,31 @@ export class Appender {
     return index;
   }
 
-  /** The first entry of a term. From here on, this node's memory determines what an entry may cost. */
+  /** Appends a term's first entry. From there on, this node's heap size limits what an entry may cost. */
   noop(): LogIndex {
     const limit = packLimit(entryBytesFor(this.#world.process.limits.heap));
-    return this.#plain(ENTRY_NOOP, withNonce(limit, this.#world.random));
+    return this.#appendSpecial(ENTRY_NOOP, withNonce(limit, this.#world.random));
   }
 
   time(): LogIndex {
     this.#lastTimeEntry = this.#world.clock.monotonic();
-    return this.#plain(ENTRY_TIME);
+    return this.#appendSpecial(ENTRY_TIME);
   }
 
-  /** The sum of all advances up to the end of the log. All entries of earlier terms are applied. */
+  /** The sum of all time jumps up to the end of the log, provided that earlier terms are applied. */
   get #timeOffset(): number {
-    const { term, offset } = this.#advance;
+    const { term, offset } = this.#lastJump;
     return term === this.#raft.term ? offset : this.#keyspace.timeOffset;
   }
 
-  /** Raises that sum to `offset`, and returns whether this took an entry. */
+  /** Makes the log's time jump, so that all jumps add up to `offset`. Returns whether that took an entry. */
   advanceTime(offset: number): boolean {
     if (offset <= this.#timeOffset || this.#keyspace.level < FOURTH_LEVEL) return false;
     const { term } = this.#raft;
     const time = this.#time() + offset - this.#keyspace.timeOffset;
     const at = { index: this.#raft.propose(), term, kind: ENTRY_ADVANCE, time };
     this.#store.append(at, packTimeOffset(offset));
-    this.#advance = { term, offset };
+    this.#lastJump = { term, offset };
     return true;
   }
 
@@ -199,8 +199,8 @@ export class Appender {
   }
 
   /**
-   * Whether a key or a blocked command is due and no time entry was made recently.
-   * Time stands still while there is no space for the log.
+   * Whether a key has expired or a blocked command has timed out, and no time entry was made recently. The
+   * log's time stands still while the disk is full.
    */
   timeIsDue(now: MonotonicMs): boolean {
     if (this.#store.log.full !== null) return false;
@@ -219,7 +219,7 @@ export class Appender {
     return index;
   }
 
-  #plain(kind: number, body: Buffer = EMPTY): LogIndex {
+  #appendSpecial(kind: number, body: Buffer = EMPTY): LogIndex {
     const index = this.#raft.propose();
     this.#store.append({ index, term: this.#raft.term, kind, time: this.#time() }, body);
     return index;
@@ -228,7 +228,7 @@ export class Appender {
   configuration(configuration: Configuration): LogIndex {
     const index = advance(this.#raft.last, 1);
     const { term } = this.#raft;
-    // The core sends it at once, so the bytes must be there first.
+    // The core sends a configuration at once, so its bytes must be in the store first.
     this.#store.append(
       { index, term, kind: ENTRY_CONFIGURATION, time: this.#time() },
       packConfiguration(configuration),

@@ -72,7 +72,7 @@ const SKIPPED = new ErrorReply('ERR log entry skipped by raft.skip-entry');
 
 /** The clock is read after this many entries, and after each one that may have taken long. */
 const SLICE_ENTRIES = 64;
-/** Entries with more may take long to apply, whatever their command. */
+/** An entry of this many bytes or more may take long to apply, whatever its command. */
 const SMALL_BYTES = 1024;
 
 /**
@@ -90,30 +90,30 @@ export class Applier {
   readonly #outcomes: Outcomes;
   readonly #context: ApplyContext;
   readonly #args = new Args();
-  /** Of the command entry that is being applied. */
+  /** The header of the command entry that is being applied. */
   #header = new EntryHeader();
   readonly #parsedHeader = new EntryHeader();
   readonly #journal: ApplyJournal;
   readonly #onConfiguration: (configuration: Configuration, index: LogIndex) => void;
   readonly #onRound: (index: LogIndex) => void;
   readonly #events: Pick<ReplicaEvents, 'pubsub' | 'statistics'>;
-  /** Messages in entries up to this had their subscribers in an earlier life of this node. */
-  #known: LogIndex;
-  /** An entry of a later term is new even so: it has replaced one that was never committed. */
-  #knownTerm: number;
+  /** Entries up to here are replayed: their pub/sub messages are not delivered again. */
+  #replayUntil: LogIndex;
+  /** An entry of a later term is no replay, whatever its index: it has replaced an uncommitted one. */
+  #replayTerm: number;
   /** Whether the journal must see every entry. */
-  #isWatched = false;
+  #isJournaled = false;
   readonly #stopwatch: Stopwatch;
   #isSmall = false;
-  /** The entry just applied is known to have been short. */
-  #wasShort = false;
-  /** The command just run was slow, and the slow log waits for its words. */
+  /** The entry just applied is known to have been quick, so the clock need not be read after it. */
+  #wasQuick = false;
+  /** The command just run was slow, and the slow log still needs its arguments. */
   #isSlow = false;
   #term: Term = NO_TERM;
   #chain = 0;
-  /** What runs now would not run if the entry were skipped. */
+  /** A crash in the code that is running now could be avoided with `raft.skip-entry`. */
   #isSkippable = false;
-  /** At most the commit index. Falls only when a diverged dataset is replaced. */
+  /** The last applied entry, at most the commit index. It falls only when a diverged dataset is replaced. */
   applied: LogIndex;
 
   constructor(setup: {
@@ -127,7 +127,7 @@ export class Applier {
     readonly applied: LogIndex;
     readonly journal: ApplyJournal;
     readonly onConfiguration: (configuration: Configuration, index: LogIndex) => void;
-    /** The entry just applied is the first of a round of checksums. */
+    /** Called after the first entry of each round in which nodes compare checksums. */
     readonly onRound: (index: LogIndex) => void;
     /** The last entry that this node had when it started. */
     readonly known: LogIndex;
@@ -155,23 +155,23 @@ export class Applier {
     this.#onRound = setup.onRound;
     this.#events = setup.events;
     this.#stopwatch = observer;
-    this.#known = setup.known;
-    this.#knownTerm = setup.knownTerm;
+    this.#replayUntil = setup.known;
+    this.#replayTerm = setup.knownTerm;
     this.applied = setup.applied;
   }
 
   /** A snapshot has replaced the state. Entries that are applied again publish nothing. */
   continueAfter(index: LogIndex): void {
-    this.#known = maxIndex(this.#known, this.applied);
-    this.#knownTerm = Math.max(this.#knownTerm, this.#term);
+    this.#replayUntil = maxIndex(this.#replayUntil, this.applied);
+    this.#replayTerm = Math.max(this.#replayTerm, this.#term);
     if (index > this.applied) this.#events.pubsub.skipped(index);
     this.applied = index;
   }
 
   /** Applies up to `commit`, or less once `expired` says that the turn has been long enough. */
   apply(commit: LogIndex, expired: (isEarly?: boolean) => boolean): void {
-    this.#isWatched = this.#journal.look();
-    const isOver = (): boolean => !this.#wasShort && expired(true);
+    this.#isJournaled = this.#journal.look();
+    const isOver = (): boolean => !this.#wasQuick && expired(true);
     while (this.applied < commit) {
       const until = Math.min(commit, this.applied + SLICE_ENTRIES);
       if (!this.#store.visit(this.applied + 1, until, this.#visit, isOver)) return;
@@ -181,7 +181,7 @@ export class Applier {
 
   readonly #visit = (_index: number, buffer: Buffer, start: number, end: number): void => {
     const { expired, expiredFields } = this.#keyspace;
-    this.#wasShort = true;
+    this.#wasQuick = true;
     try {
       this.#entry(buffer, start, end);
     } catch (error) {
@@ -189,7 +189,7 @@ export class Applier {
       throw error;
     }
     if (this.#keyspace.expired !== expired || this.#keyspace.expiredFields !== expiredFields)
-      this.#wasShort = false;
+      this.#wasQuick = false;
   };
 
   get #id(): EntryId {
@@ -210,7 +210,7 @@ export class Applier {
       kind === ENTRY_COMMAND ? this.#readHeader(buffer, payload, time, proposal) : 0;
     this.applied = index;
     const { clock: before, slots } = this.#keyspace;
-    const skip = this.#isWatched ? this.#journal.begins(this.#id, kind === ENTRY_COMMAND) : null;
+    const skip = this.#isJournaled ? this.#journal.begins(this.#id, kind === ENTRY_COMMAND) : null;
     this.#isSkippable = skip !== 'entry';
     if (skip === 'entry')
       this.#skip(time, commandAt === 0 ? null : buffer.subarray(commandAt, end));
@@ -226,12 +226,12 @@ export class Applier {
         skip === null ? this.#command(buffer, commandAt, end, proposal) : SKIPPED,
         proposal,
       );
-      // Replicas may have got its effects before.
+      // Redis replicas may already have the effects of the skipped command, so their stream ends.
       if (skip !== null) endFeed(this.#keyspace);
       if (feed !== null && this.#keyspace.slots !== slots) this.#feed.slotsChanged(feed, slots);
     } else {
       this.#isSkippable = false;
-      this.#special(kind, buffer.subarray(payload + TIME_BYTES, end), index);
+      this.#applySpecial(kind, buffer.subarray(payload + TIME_BYTES, end), index);
       this.#isSkippable = skip !== 'entry';
     }
     if (this.#waiters.count > 0) {
@@ -246,7 +246,7 @@ export class Applier {
     proposal?.afterApply();
   }
 
-  /** Returns where the command begins. */
+  /** Makes the entry's header the current one, and returns the offset of its command. */
   #readHeader(buffer: Buffer, payload: number, time: UnixMs, proposal?: Proposal): number {
     const known = proposal?.header ?? null;
     this.#header = known ?? this.#parsedHeader;
@@ -258,7 +258,7 @@ export class Applier {
     return commandAt;
   }
 
-  /** The feed and all waits end, because either may be what has crashed. */
+  /** Ends the replication stream and all blocked commands too, because either may have caused the crash. */
   #skip(time: UnixMs, command: Buffer | null): void {
     this.#feed.end();
     skipEntry(this.#keyspace, this.#journal, { id: this.#id, time, command });
@@ -267,11 +267,11 @@ export class Applier {
 
   #command(buffer: Buffer, start: number, end: number, proposal: Proposal | undefined): Reply {
     const index = this.applied;
-    this.#stopwatch.enter(proposal ?? null, index, index <= this.#known);
+    this.#stopwatch.enter(proposal ?? null, index, index <= this.#replayUntil);
     let reply = this.#slotRefusal(buffer, start, end);
-    if (proposal === undefined) reply ??= this.#replay(buffer, start, end, index);
+    if (proposal === undefined) reply ??= this.#parseAndRun(buffer, start, end, index);
     else reply ??= this.#run(proposal.command, proposal.request, index);
-    if (this.#isSlow) this.#explain(buffer.subarray(start, end), proposal);
+    if (this.#isSlow) this.#logSlowCommand(buffer.subarray(start, end), proposal);
     this.#stopwatch.leave();
     return reply;
   }
@@ -295,7 +295,7 @@ export class Applier {
     return !isError(reply) && (reply !== null || this.#keyspace.level < FOURTH_LEVEL);
   }
 
-  /** Why the entry's command does not run in its slot as that is now; null: it runs. */
+  /** Returns an error if the command's slot is locked or no longer served here, or else null. */
   #slotRefusal(buffer: Buffer, start: number, end: number): Reply {
     const { slot } = this.#header;
     const { slots } = this.#keyspace;
@@ -310,13 +310,13 @@ export class Applier {
 
   #publish(index: LogIndex): void {
     const messages = this.#keyspace.outbox.take();
-    if (index > this.#known || this.#term > this.#knownTerm)
+    if (index > this.#replayUntil || this.#term > this.#replayTerm)
       this.#events.pubsub.published(messages, index);
     else this.#events.pubsub.replayed(messages, index);
   }
 
   /** Applies an entry that is not a command. */
-  #special(kind: number, body: Buffer, index: LogIndex): void {
+  #applySpecial(kind: number, body: Buffer, index: LogIndex): void {
     if (kind === ENTRY_CONFIGURATION) {
       const configuration = unpackConfiguration(body);
       awaitImporter(this.#keyspace, configuration.change);
@@ -357,8 +357,8 @@ export class Applier {
     return wasSlow;
   }
 
-  /** A command from another node, or from before a restart. */
-  #replay(buffer: Buffer, start: number, end: number, index: LogIndex): Reply {
+  /** Parses and runs a command that has no proposal here, such as another node's or a replayed one. */
+  #parseAndRun(buffer: Buffer, start: number, end: number, index: LogIndex): Reply {
     const args = this.#args;
     const parsed = parseCommand(buffer, start, end, args);
     assert(parsed === end, 'an entry holds one whole command');
@@ -380,7 +380,7 @@ export class Applier {
     if (command.kind === 'local') return null;
     const context = this.#context;
     const { db, user, isShort } = this.#header;
-    // This is refused before it is proposed, but a mistake there must not stop every node.
+    // The leader refuses such a database, but a mistake there must not stop every node.
     if (db >= this.#keyspace.count) return DATABASE_OUT_OF_RANGE;
     context.db = this.#keyspace.database(db);
     const reply = this.#perform(command, request, user !== '' || isShort);
@@ -400,7 +400,7 @@ export class Applier {
     this.#keyspace.narrator?.begins(command);
     const counted = unwrappedCommand(command, request);
     const startedAt = this.#stopwatch.start(counted, this.#isSmall);
-    if (startedAt >= 0) this.#wasShort = false;
+    if (startedAt >= 0) this.#wasQuick = false;
     let reply: Reply;
     try {
       reply = isRestricted
@@ -422,7 +422,7 @@ export class Applier {
     return runAs(this.#table, user, inner, { command, request });
   }
 
-  #explain(bytes: Buffer, proposal: Proposal | undefined): void {
+  #logSlowCommand(bytes: Buffer, proposal: Proposal | undefined): void {
     this.#isSlow = false;
     const args = new Args();
     parseCommand(bytes, 0, bytes.length, args);

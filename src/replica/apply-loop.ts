@@ -4,27 +4,27 @@ import type { Applier } from './applier.ts';
 import type { ReplicaEvents } from './replica-setup.ts';
 
 /**
- * Applying holds the turn for about this long. Disk completions, for which other nodes wait, queue
- * behind it: with 8 ms, pipelines of 16 lost 5 % of the writes.
+ * A slice takes about this long. Disk completions, for which other nodes wait, queue behind it: with 8 ms,
+ * pipelines of 16 lost 5 % of the writes.
  */
 const SLICE_MICROSECONDS = 1000;
 /**
- * While entries are left over, a slice is twice as long as all else since the last one, up to this.
+ * While there is a backlog, a slice takes twice as long as the other work since the last slice, up to this.
  * Otherwise long turns would admit more entries than they apply.
  */
 const MAX_SLICE_MICROSECONDS = 4000;
 /**
- * If plain entries take this long, the code is cold, and a turn costs every node about a millisecond. Short
- * slices would then let the backlog grow, so they are longer.
+ * If plain entries take this long, V8 has not optimized the code yet, and a turn costs every node about a
+ * millisecond. Short slices would then let the backlog grow, so they are longer.
  */
 const COLD_ENTRY_MICROSECONDS = 45;
 const COLD_SLICE_MICROSECONDS = 25_000;
 /** A slice of few entries may take this much longer. With cold code, a turn costs as much as ten of them. */
 const GRACE_MICROSECONDS = 4000;
-/** The cost of an entry is averaged over about so many, from slices of at least so many. */
+/** The cost is averaged over about `AVERAGED_ENTRIES` entries, from slices of at least `MIN_SAMPLE`. */
 const AVERAGED_ENTRIES = 256;
 const MIN_SAMPLE = 16;
-/** A plain command costs between these, with cold code the most. Costly ones are timed for each client. */
+/** Samples are clamped to what a plain command can cost. Costly commands are timed for each client. */
 const MIN_ENTRY_MICROSECONDS = 1;
 const MAX_ENTRY_MICROSECONDS = 200;
 const INITIAL_ENTRY_MICROSECONDS = 25;
@@ -53,7 +53,7 @@ export class ApplyLoop {
   /** What applying a plain entry has recently cost. */
   entryMicroseconds: number = INITIAL_ENTRY_MICROSECONDS;
   #delay: Timer | null = null;
-  /** A delayed entry is due now. */
+  /** The delay of `raft.log-delay-apply` has passed, so the next entry may be applied. */
   #delayIsOver = false;
   throttled = 0;
 
@@ -80,10 +80,10 @@ export class ApplyLoop {
     const { clock } = this.#world;
     const before = this.#applier.applied;
     const started = clock.microseconds();
-    const owed = Math.min(2 * (started - this.#interruptedAt), MAX_SLICE_MICROSECONDS);
+    const catchUp = Math.min(2 * (started - this.#interruptedAt), MAX_SLICE_MICROSECONDS);
     const isCold = this.entryMicroseconds > COLD_ENTRY_MICROSECONDS;
     this.#sliceEnd =
-      started + (isCold ? COLD_SLICE_MICROSECONDS : Math.max(SLICE_MICROSECONDS, owed));
+      started + (isCold ? COLD_SLICE_MICROSECONDS : Math.max(SLICE_MICROSECONDS, catchUp));
     this.#applier.apply(commit, this.#sliceIsOver);
     const ended = clock.microseconds();
     this.#events.timings?.applied(ended - started);

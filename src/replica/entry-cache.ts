@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts';
 import type { LogIndex } from '../base/ids.ts';
 
-/** Below the size from which malloc maps fresh pages, each of which would cost a page fault. */
+/** A chunk stays below the size from which malloc maps fresh pages, each of which costs a page fault. */
 const CHUNK_BYTES = 120 * 1024;
 const INITIAL_SLOTS = 1024;
 
@@ -15,7 +15,7 @@ export class EntryCache {
   #chunks: (Buffer | undefined)[] = new Array<Buffer | undefined>(INITIAL_SLOTS).fill(undefined);
   #starts: Int32Array = new Int32Array(INITIAL_SLOTS);
   #ends: Int32Array = new Int32Array(INITIAL_SLOTS);
-  /** Bytes of all records before each, from an arbitrary origin. */
+  /** For each record, the total bytes of all records before it. Only differences have a meaning. */
   #offsets: Float64Array = new Float64Array(INITIAL_SLOTS);
   #evictedBytes = 0;
   #mask = INITIAL_SLOTS - 1;
@@ -36,7 +36,6 @@ export class EntryCache {
   get last(): number {
     return this.#last;
   }
-  /** Total bytes of the records held. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -67,7 +66,7 @@ export class EntryCache {
     return this.#evictedBytes + this.#bytes - (this.#offsets[index & this.#mask] as number);
   }
 
-  /** A chunk with `size` free bytes from {@link openEnd} on, to encode a record into. */
+  /** Returns a chunk with `size` free bytes from {@link openEnd} on, to encode a record into. */
   room(size: number): Buffer {
     if (this.#open.length - this.#openEnd < size) {
       this.#open = Buffer.allocUnsafeSlow(Math.max(CHUNK_BYTES, size));
@@ -80,7 +79,7 @@ export class EntryCache {
     return this.#openEnd;
   }
 
-  /** The record of `last + 1` has been encoded: in its {@link room}, or in memory of its own. */
+  /** Adds the record of `last + 1`, which was encoded in the chunk from {@link room} or in its own buffer. */
   add(chunk: Buffer, start: number, size: number): void {
     if (chunk === this.#open) this.#openEnd += size;
     this.push(chunk, start, start + size);

@@ -43,7 +43,7 @@ const TWO_TO_32 = 4294967296;
 export interface Origin {
   /** The node that the client is connected to. */
   readonly node: NodeId;
-  /** Drawn at each start of that node. */
+  /** A random number that the node draws at each start. */
   readonly incarnation: number;
   readonly sequence: number;
   /** The client's protocol, for a reply that has to be stored. */
@@ -53,22 +53,22 @@ export interface Origin {
 /** What a command entry says besides its command. */
 export class EntryHeader implements Origin {
   db = 0;
-  /** 0: the entry has no origin. */
+  /** The origin's node, or 0 if the entry has no origin. */
   node: NodeId = NO_NODE;
   incarnation = 0;
   sequence = 0;
   protocol: 2 | 3 = 2;
-  /** What the origin had applied: it knows all outcomes up to there. */
+  /** The last entry that the origin had applied. Replies up to there need not be kept for it. */
   acknowledged: LogIndex = NO_INDEX;
   /** The command puts back what the blocking command of this origin took, and voids its reply. */
   isRequeue = false;
   /** Milliseconds of its timeout that a blocking command has used up before this entry. */
   waited = 0;
-  /** See `PendingReply.timeOffset`. It is not stored: the leader adds later advances to `waited`. */
+  /** The sum of time jumps when the command arrived. It is not stored: later jumps are added to `waited`. */
   timeOffset: number | undefined = undefined;
-  /** Whose permissions hold inside the script or transaction; empty: everything is allowed. */
+  /** The user whose permissions hold inside the script or transaction. If empty, everything is allowed. */
   user = '';
-  /** The leader was short of memory: inside, commands that need more are refused. */
+  /** The leader was low on memory, so the script or transaction may not run commands that need more. */
   isShort = false;
   /** In a sharded group: the command runs only if the group serves this slot. */
   slot: number = NO_SLOT;
@@ -117,7 +117,7 @@ export class EntryHeader implements Origin {
     into[payload + PLAIN_BYTES + 2] = flags;
   }
 
-  /** Takes the values of an entry. Returns where its command begins; throws on a later version. */
+  /** Reads an entry's header, and returns where its command begins. Throws on an unknown version. */
   read(from: Buffer, payload: number): number {
     let at = payload + PLAIN_BYTES;
     this.db = from[at - 1] as number;
@@ -157,7 +157,7 @@ export class EntryHeader implements Origin {
     return at + SLOT_BYTES;
   }
 
-  /** A copy that outlives the next {@link read}. */
+  /** Returns a copy of the origin, which outlives the next {@link read}. */
   origin(): Origin | null {
     const { node, incarnation, sequence, protocol } = this;
     return node === NO_NODE ? null : { node, incarnation, sequence, protocol };

@@ -31,14 +31,14 @@ import type { Turns } from './turns.ts';
 import type { Waiters } from './waiters.ts';
 import type { WitnessCompaction } from './witness/compaction.ts';
 
-/** Shorter gaps between turns are ignored, in ms. */
+/** A turn that is late by more than this many ms shows that the node has stood still. */
 const MIN_STANDSTILL = 100;
 /** The log grows quickly if it gains this many bytes between periodic tasks, or this share of its limit. */
 const QUICK_GROWTH_BYTES: number = 64 * 1024;
 const QUICK_GROWTH_SHARE: number = 1 / 256;
 
 /** The parts of a replica that have something to do in a turn. */
-interface DrivenReplica {
+interface ReplicaParts {
   readonly raft: Raft;
   readonly store: LogStore;
   readonly keyspace: Keyspace;
@@ -65,7 +65,7 @@ interface DrivenReplica {
 }
 
 interface EventLoopSetup {
-  readonly replica: DrivenReplica;
+  readonly replica: ReplicaParts;
   readonly world: World;
   readonly events: ReplicaEvents;
   readonly performer: Performer;
@@ -74,9 +74,9 @@ interface EventLoopSetup {
   readonly leadership: Leadership;
   readonly clockTalk: ClockTalk;
   readonly waits: CommitCallbacks;
-  /** Null: this node is no witness. */
+  /** This is null unless the node is a witness. */
   readonly witness: WitnessCompaction | null;
-  /** This node was removed from the cluster, and still runs. */
+  /** Whether this node was removed from the cluster, and still runs. */
   readonly mustLeave: () => boolean;
 }
 
@@ -88,11 +88,11 @@ interface EventLoopSetup {
  */
 export class EventLoop {
   readonly #setup: EventLoopSetup;
-  readonly #replica: DrivenReplica;
+  readonly #replica: ReplicaParts;
   /** When the periodic tasks last ran, and the log's size then. */
-  #choresAt = 0;
-  #choresBytes = 0;
-  /** What was applied and confirmed at the end of the last turn. */
+  #periodicAt = 0;
+  #periodicBytes = 0;
+  /** The applied index and the confirmed read barrier at the end of the last turn. */
   #applied = 0;
   #readConfirmed = 0;
   readonly #replay: ReplayDetector = new ReplayDetector();
@@ -124,58 +124,58 @@ export class EventLoop {
     const { raft, turns, space } = replica;
     const { events, performer, witness } = this.#setup;
     const now = this.wake();
-    const hasChores = this.#takeChores(now);
-    const hasNews = turns.takeNews();
+    const isPeriodic = this.#takePeriodic(now);
+    const isRequested = turns.takeNews();
     events.turnBegins();
     if (now >= raft.deadline) raft.tick();
-    if (hasChores) {
+    if (isPeriodic) {
       replica.liveness.renewSilentLinks(now);
       space.poll(now);
       replica.snapshots.turnBegins();
     }
-    this.#lead(now, hasChores);
+    this.#appendOwnEntries(now, isPeriodic);
     events.collectReads();
     replica.readIndexes.send();
     performer.perform();
     replica.rollback.storeCommit(now);
-    this.#observe();
-    this.#apply(hasChores || hasNews);
-    if (hasChores && witness === null) replica.divergence.turn(now, replica.applied);
+    this.#observeLeadership();
+    this.#apply(isPeriodic || isRequested);
+    if (isPeriodic && witness === null) replica.divergence.turn(now, replica.applied);
     if (replica.servesReads && !space.isStuck && replica.levels.raise()) turns.requestChores();
-    this.#observe();
-    if (hasChores) this.#tidyUp(now);
+    this.#observeLeadership();
+    if (isPeriodic) this.#runPeriodicTasks(now);
     const progress = this.#takeProgress();
-    events.turnEnded(hasNews || hasChores || turns.isWanted ? 'any' : progress);
+    events.turnEnded(isRequested || isPeriodic || turns.isWanted ? 'any' : progress);
     // Applying may have proposed entries, and reads may have requested barriers: send their effects
     // now. A later read must not share a barrier that has already been sent.
     events.collectReads();
-    if (hasChores || turns.isWanted) performer.perform();
+    if (isPeriodic || turns.isWanted) performer.perform();
     turns.arm(this.#nextDeadline(now), now);
     // These come last, because each may stop the node.
     if (this.#setup.mustLeave()) events.removed();
-    else if (hasChores && this.#hasRightRole()) {
+    else if (isPeriodic && this.#hasRightRole()) {
       witness?.turn(now);
       replica.rollback.turn(now);
       replica.storage.turn(now);
     }
   }
 
-  #takeChores(now: MonotonicMs): boolean {
+  #takePeriodic(now: MonotonicMs): boolean {
     const { turns, store, snapshots, settings } = this.#replica;
     const { bytes } = store;
     const limit = Math.min(snapshots.bound.limit, settings.raftLogMaxFileSize || Infinity);
     const quick = Math.min(QUICK_GROWTH_BYTES, limit * QUICK_GROWTH_SHARE);
-    const isCalm = snapshots.bound.bytes < limit && Math.abs(bytes - this.#choresBytes) < quick;
-    if (!turns.takeChores(now, isCalm) && now < this.#choresDeadline()) return false;
-    this.#choresAt = now;
-    this.#choresBytes = bytes;
+    const isCalm = snapshots.bound.bytes < limit && Math.abs(bytes - this.#periodicBytes) < quick;
+    if (!turns.takeChores(now, isCalm) && now < this.#periodicDeadline()) return false;
+    this.#periodicAt = now;
+    this.#periodicBytes = bytes;
     return true;
   }
 
-  #choresDeadline(): number {
+  #periodicDeadline(): number {
     const { settings, space } = this.#replica;
     const { outcomesDue } = this.#setup.leadership;
-    return Math.min(this.#choresAt + settings.raftPeriodicInterval, space.deadline, outcomesDue);
+    return Math.min(this.#periodicAt + settings.raftPeriodicInterval, space.deadline, outcomesDue);
   }
 
   /** Whether entries were applied or reads confirmed since the last turn. */
@@ -188,12 +188,12 @@ export class EventLoop {
     return hasApplied ? 'any' : 'reads';
   }
 
-  /** A leader's own entries: no-op, configurations and time. */
-  #lead(now: MonotonicMs, hasChores: boolean): void {
+  /** Appends the entries that no client asks for: the no-op, configurations and time entries. */
+  #appendOwnEntries(now: MonotonicMs, isPeriodic: boolean): void {
     const { isLeader, raft, appender, space, membership } = this.#replica;
     if (!isLeader) return;
     if (raft.needsNoop) appender.noop();
-    if (hasChores && !space.isStuck) {
+    if (isPeriodic && !space.isStuck) {
       membership.promoteReady();
       membership.followMoves();
       if (space.takeEntryRequest(now) && raft.acceptsProposals) appender.time();
@@ -201,14 +201,13 @@ export class EventLoop {
     if (this.#hasDeadlines() && raft.acceptsProposals && appender.timeIsDue(now)) appender.time();
   }
 
-  /** Whether any key or blocked command may become due. */
+  /** Whether any key may expire, or any blocked command may time out. */
   #hasDeadlines(): boolean {
     const { waiters, keyspace } = this.#replica;
     return waiters.count > 0 || keyspace.nextDeadline() !== undefined;
   }
 
-  /** The chores that follow applying. */
-  #tidyUp(now: MonotonicMs): void {
+  #runPeriodicTasks(now: MonotonicMs): void {
     const replica = this.#replica;
     const { isLeader, raft, store, settings } = replica;
     store.evict(settings.raftLogMaxCacheSize, replica.applied, isLeader ? raft.progress() : []);
@@ -245,54 +244,53 @@ export class EventLoop {
   #apply(isWanted: boolean): void {
     const replica = this.#replica;
     const { raft } = replica;
-    // Until then the store may hold an entry that the core has already replaced.
+    // Until it has taken the core's steps, the store may hold an entry that the core has replaced.
     assert(!raft.hasSteps, 'entries are applied only when the store has all steps of the core');
     const { isLoading } = replica.snapshots;
-    const due = isLoading ? raft.commit : this.#setup.schedule.due(replica.applied, isWanted);
-    if (due === null) return;
-    if (!isLoading && replica.applied < due) this.#applySlice(due);
-    if (raft.setReplaying(isLoading || this.#isReplaying(due))) replica.turns.requestForCore();
+    const target = isLoading ? raft.commit : this.#setup.schedule.due(replica.applied, isWanted);
+    if (target === null) return;
+    if (!isLoading && replica.applied < target) this.#applySlice(target);
+    if (raft.setReplaying(isLoading || this.#isReplaying(target))) replica.turns.requestForCore();
     if (isLoading) return;
     replica.readIndexes.applied(replica.applied);
     this.#setup.waits.applied(replica.applied, (index) => raft.termAt(index));
   }
 
-  /** What a node has found in its log may be slow to apply, and it knows that only later. */
-  #isReplaying(due: LogIndex): boolean {
+  /** Entries from before the start count as a replay: only applying them shows whether they are slow. */
+  #isReplaying(target: LogIndex): boolean {
     const { raft, applied, store } = this.#replica;
     const found = Math.min(store.log.recovered.lastIndex, raft.last);
     const hasOldEntries = applied < found && raft.leader !== NO_NODE;
-    return this.#replay.isReplaying(applied, due, raft.now) || hasOldEntries;
+    return this.#replay.isReplaying(applied, target, raft.now) || hasOldEntries;
   }
 
-  /** Keys expire while entries are applied, so the more numerous of the two get the blame for the time. */
-  #applySlice(due: LogIndex): void {
+  /** The time is reported as expiry if more keys have expired than entries were applied. */
+  #applySlice(target: LogIndex): void {
     const { world, applyLoop } = this.#setup;
     const { keyspace, applied } = this.#replica;
     const { expired } = keyspace;
     const mark = world.meter?.begin();
     for (let before = -1; this.#replica.applied > before; ) {
       before = this.#replica.applied;
-      applyLoop.run(due);
+      applyLoop.run(target);
       if (!this.#replica.slowStart.mustCatchUp(this.#replica.applied)) break;
     }
     const isExpiry = keyspace.expired - expired > this.#replica.applied - applied;
     world.meter?.end(isExpiry ? 'expiry' : 'apply', mark);
   }
 
-  #observe(): void {
+  #observeLeadership(): void {
     if (!this.#setup.leadership.observe()) return;
     const { raft, appender, turns } = this.#replica;
     if (raft.needsNoop) appender.noop();
     turns.requestChores();
   }
 
-  /** When the next turn must come, at the latest. */
   #nextDeadline(now: MonotonicMs): number {
     const { raft, isLeader, readIndexes, snapshots } = this.#replica;
-    let due = Math.min(raft.deadline, this.#choresDeadline());
-    if (isLeader && this.#hasDeadlines()) due = Math.min(due, now + TIME_ENTRY_INTERVAL);
-    if (!isLeader && !snapshots.isLoading) due = Math.min(due, readIndexes.deadline);
-    return due;
+    let next = Math.min(raft.deadline, this.#periodicDeadline());
+    if (isLeader && this.#hasDeadlines()) next = Math.min(next, now + TIME_ENTRY_INTERVAL);
+    if (!isLeader && !snapshots.isLoading) next = Math.min(next, readIndexes.deadline);
+    return next;
   }
 }

@@ -34,7 +34,7 @@ import type { MarkFile } from './repair/mark-file.ts';
 export interface LogStart {
   readonly base: Base;
   readonly hardState: HardState;
-  /** The feature level that its header names. */
+  /** The feature level that the log's header names. */
   readonly contentVersion: number;
 }
 export type ReplaceLog = (start: LogStart) => Log;
@@ -42,8 +42,8 @@ export type ReplaceLog = (start: LogStart) => Log;
 const READ_BYTES = 4 * 1024 * 1024;
 
 /**
- * Entries that all nodes have are evicted down to this many bytes: so few that their memory dies young.
- * Buffers that grow old make V8 collect the whole heap for every 64 MB of them.
+ * Entries that all nodes have are evicted down to this many bytes, so that V8 frees their buffers in a minor
+ * collection. It collects the whole heap for every 64 MB of buffers that live longer.
  */
 const KEPT_CACHE_BYTES: number = 128 * 1024;
 
@@ -51,24 +51,24 @@ const KEPT_CACHE_BYTES: number = 128 * 1024;
 export type EntryVisitor = (index: number, buffer: Buffer, start: number, end: number) => void;
 
 /**
- * The entries' bytes: encodes own ones, accepts those of a leader, and supplies the disk, the peers
- * and the applier. The newest are in memory, the others are read from the log.
+ * Holds the bytes of the entries. It encodes this node's entries, accepts those of a leader, and supplies the
+ * disk, the peers and the applier. The newest are in memory, the others are read from the log.
  */
 export class LogStore implements LogSizes {
   readonly #copier: ByteCopier = new ByteCopier();
   #log: Log;
   #cache: EntryCache;
   readonly #replace: ReplaceLog;
-  /** Chain of the newest entry. */
+  /** The newest entry's chain: the checksum over it and all entries before it. */
   #chain: number;
   #last: number;
   /** Bytes of own entries that the log has not been given yet. */
-  #gathered = 0;
-  /** Null: nothing is kept on disk. */
+  #unqueuedBytes = 0;
+  /** The file that repeats term, vote and the last durable entry, or null if nothing is kept on disk. */
   mark: MarkFile | null = null;
   /** Durable bytes of the log are damaged or gone. */
   isDamaged = false;
-  /** The last entry that could not be read for that reason. */
+  /** The last entry that could not be read because of damage. */
   unreadable = 0;
   onDamage: (what: string) => void = () => {};
 
@@ -99,7 +99,7 @@ export class LogStore implements LogSizes {
     this.#cache = new EntryCache(asLogIndex(start.base.index));
     this.#chain = start.base.chain;
     this.#last = start.base.index;
-    this.#gathered = 0;
+    this.#unqueuedBytes = 0;
     this.isDamaged = false;
     this.unreadable = 0;
     this.mark?.promise(start.hardState);
@@ -108,17 +108,16 @@ export class LogStore implements LogSizes {
 
   /** Size of the log once it has all entries. */
   get bytes(): number {
-    return this.#log.bytes + this.#gathered;
+    return this.#log.bytes + this.#unqueuedBytes;
   }
 
-  /** Index of the newest entry. */
   get last(): number {
     return this.#last;
   }
 
   /**
-   * What the core starts from: the terms in the log on disk, and the configurations of the
-   * snapshot, if there is one, and of the entries after it.
+   * Returns what the core starts from: the terms in the log on disk, and the configurations of the snapshot,
+   * if there is one, and of the entries after it.
    */
   restore(snapshot: SnapshotPoint | null): Restored {
     const { log } = this;
@@ -166,8 +165,8 @@ export class LogStore implements LogSizes {
   }
 
   /**
-   * The hot path of {@link append}: a command as received, which is copied unless it has room for the
-   * headers before it. Returns the record's size in bytes.
+   * Encodes a command as the next entry, and returns the record's size in bytes. The command is copied unless
+   * its buffer has space for the headers in front of it.
    */
   appendCommand(
     index: LogIndex,
@@ -194,7 +193,7 @@ export class LogStore implements LogSizes {
 
   #copyCommand(args: Args, chunk: Buffer, to: number): void {
     if (args.rawStart < 0) writeCommand(args, 0, chunk, to);
-    // Copying a part would make a view first.
+    // `set` serves only for a whole buffer: for a part, it would need a view to be allocated.
     else if (args.rawEnd - args.rawStart === args.buffer.length) chunk.set(args.buffer, to);
     else this.#copier.copy(args.buffer, args.rawStart, args.rawEnd, chunk, to);
   }
@@ -210,7 +209,7 @@ export class LogStore implements LogSizes {
     assert(index === this.#last + 1, 'entries are encoded in order');
     this.#chain = sealRecord(chunk, at, index, term, kind, payloadBytes, this.#chain);
     this.cache.add(chunk, at, RECORD_HEADER_BYTES + payloadBytes);
-    this.#gathered += RECORD_HEADER_BYTES + payloadBytes;
+    this.#unqueuedBytes += RECORD_HEADER_BYTES + payloadBytes;
     this.#last = index;
   }
 
@@ -224,7 +223,7 @@ export class LogStore implements LogSizes {
       this.cache.pieces(step.first, step.last, pieces);
       for (const piece of pieces) bytes += piece.length;
     }
-    this.#gathered = step.last >= this.#last ? 0 : Math.max(0, this.#gathered - bytes);
+    this.#unqueuedBytes = step.last >= this.#last ? 0 : Math.max(0, this.#unqueuedBytes - bytes);
     const { log, mark } = this;
     // Steps that a snapshot has voided need no answer.
     const answer = (error: Error | null = null): void => {
@@ -268,7 +267,6 @@ export class LogStore implements LogSizes {
     this.#chain = recordChain(body.buffer, startOf(body.starts.length - 1));
   }
 
-  /** Chain of any entry up to the last. */
   chainAt(index: number): number {
     if (index === this.#last) return this.#chain;
     if (this.cache.has(index)) return recordChain(this.cache.chunk(index), this.cache.start(index));
@@ -299,7 +297,7 @@ export class LogStore implements LogSizes {
     return { last: asLogIndex(last), bytes };
   }
 
-  /** The records `first` to `last` for a peer, from memory or from disk. Null: they are damaged. */
+  /** Returns the records `first` to `last` from memory or from disk, or null if they are damaged. */
   pieces(first: number, last: number): Uint8Array[] | null {
     const pieces: Uint8Array[] = [];
     let from = first;
@@ -313,7 +311,7 @@ export class LogStore implements LogSizes {
     return pieces;
   }
 
-  /** Calls `visitor` for each entry in order, until `isOver`. False: it has met a damaged one. */
+  /** Calls `visitor` for each entry in order, until `isOver`. Returns false at a damaged entry. */
   visit(first: number, last: number, visitor: EntryVisitor, isOver?: () => boolean): boolean {
     let index = first;
     while (index <= last && !this.cache.has(index)) {
@@ -340,23 +338,23 @@ export class LogStore implements LogSizes {
     try {
       return this.log.read(first, last, READ_BYTES);
     } catch (error) {
-      this.unreadable = Math.max(this.unreadable, first, this.#damaged(error).index ?? last);
+      this.unreadable = Math.max(this.unreadable, first, this.#asDamage(error).index ?? last);
       return null;
     }
   }
 
-  /** Verifies some more of the log's files. True: a pass has ended. */
+  /** Verifies some more of the log's files. Returns whether a pass over them has ended. */
   scrub(maxBytes: number): boolean {
     try {
       return this.log.scrub(maxBytes);
     } catch (error) {
-      this.#damaged(error);
+      this.#asDamage(error);
       return true;
     }
   }
 
-  /** Throws any other error again. */
-  #damaged(error: unknown): RaftLogError {
+  /** Reports and returns an error that means corruption, and throws any other. */
+  #asDamage(error: unknown): RaftLogError {
     if (!(error instanceof RaftLogError) || error.code !== 'RAFTLOG_CORRUPT') throw error;
     this.reportDamage(error.message);
     return error;
@@ -387,8 +385,7 @@ export class LogStore implements LogSizes {
         everywhere,
       );
     }
-    // Written entries can be read again if necessary, so the cache is bounded even while nothing is
-    // applied.
+    // Written entries can be read again, so the cache is bounded even while nothing is applied.
     if (limit > 0) this.cache.evict(limit, this.log.writtenIndex);
   }
 }

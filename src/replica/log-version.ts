@@ -9,7 +9,7 @@ const MIN_SEGMENT_BYTES: number = 64 * 1024;
 /** A compaction may leave this much garbage, which even a small volume must have room for. */
 const MAX_SEGMENT_BYTES: number = 8 * 1024 * 1024;
 
-/** How a node's log is divided. Follows changes of the setting. */
+/** Returns how the log is divided into segments. Their size follows changes of the setting. */
 export function segmentOptions(settings: {
   readonly raftLogMaxFileSize: number;
 }): Pick<LogOptions, 'segmentsFrom' | 'segmentBytes'> {
@@ -23,8 +23,8 @@ export function segmentOptions(settings: {
 }
 
 /**
- * Why the log at `path` needs a newer release; null: it does not. To be asked before anything is
- * opened, because opening a log or a snapshot store changes its files.
+ * Returns why the log at `path` needs a newer release, or null. Call this before anything is opened, because
+ * opening a log or a snapshot store changes its files.
  */
 export function needsNewerRelease(files: FileSystem, path: string): string | null {
   let found: ReturnType<typeof readHeader>;

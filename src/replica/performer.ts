@@ -35,7 +35,7 @@ export class Performer {
   perform(): void {
     const { raft, store, peers, roster, events } = this.#setup;
     const effects = raft.takeEffects();
-    // Messages first: the other nodes can work while this one writes.
+    // Messages go first, so that the other nodes can work while this one writes.
     for (const message of effects.messages) peers.send(message);
     const { snapshots, removed, forgotten } = effects;
     if (snapshots.length + removed.length + forgotten.length > 0) this.#tellNodes(effects);
@@ -84,7 +84,7 @@ export class Performer {
     if (isUrgent) turns.endUrgent();
   }
 
-  /** Answers of the disk no longer count. */
+  /** Ignores all further answers of the disk. */
   stop(): void {
     this.#isStopped = true;
   }

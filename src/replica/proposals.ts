@@ -7,20 +7,17 @@ import type { EntryHeader } from './entry-header.ts';
 /** A client's entry that was appended here, and whose outcome the client awaits. */
 export interface Proposal {
   index: LogIndex;
-  /**
-   * Term in which it was appended: with the index, it distinguishes the entry from one that
-   * replaced it.
-   */
+  /** The entry's term. With the index, it tells the entry from one that has replaced it. */
   term: Term;
-  /** Size of its entry. */
+  /** The size of its entry. */
   bytes: number;
   readonly command: DataCommand | LocalCommand;
   /** The arguments as parsed by `command.parse`. */
   readonly request: unknown;
   readonly db: number;
-  /** Null: its entry needs only the database. */
+  /** The entry's header, or null if that would hold only the database. */
   readonly header: EntryHeader | null;
-  /** Set if this node is its origin: the buffer with its record, empty once it blocks; and its start. */
+  /** The buffer with its record, for resending. Null if this node is not the origin; empty once it blocks. */
   record: Buffer | null;
   recordStart: number;
   /** The client no longer waits for the outcome. */
@@ -49,7 +46,7 @@ export class Proposals {
   #bytes = 0;
   /** Blocked commands by the index of their entry, in that order. */
   readonly #parked: Map<LogIndex, Proposal> = new Map();
-  /** Those of them whose clients have gone. */
+  /** The blocked commands whose clients have gone. */
   readonly #gone: Set<LogIndex> = new Set();
   readonly #inDoubt: (proposals: readonly Proposal[]) => void;
 
@@ -57,7 +54,6 @@ export class Proposals {
     this.#inDoubt = inDoubt;
   }
 
-  /** Bytes of all pending entries. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -79,11 +75,11 @@ export class Proposals {
   }
 
   /**
-   * The proposal of the entry `index` of `term`, which is the next to be applied; undefined if it
-   * is not ours. Another leader may have replaced our entry with its own.
+   * Removes and returns the proposal of the entry `index` of `term`, which is applied next. Returns undefined
+   * if the entry was not proposed here: another leader may have replaced ours with its own.
    */
   take(index: LogIndex, term: Term): Proposal | undefined {
-    // A loop, because a deposed leader may have any number of proposals that were never committed.
+    // A deposed leader may have any number of proposals that were never committed.
     for (;;) {
       const proposal = this.#items.first;
       if (proposal === undefined) return undefined;
@@ -126,7 +122,7 @@ export class Proposals {
     return next !== undefined && next.index <= id;
   }
 
-  /** The command of a proposal has blocked. */
+  /** Keeps a proposal whose command has blocked, until {@link finish} brings its reply. */
   park(proposal: Proposal): void {
     this.#parked.set(proposal.index, proposal);
     this.noteIfGone(proposal.index);
@@ -193,10 +189,7 @@ export class Proposals {
     if (own.length > 0) this.#inDoubt(own);
   }
 
-  /**
-   * No leader has settled the entries in time: tells all waiting clients that the outcome is
-   * unknown.
-   */
+  /** Tells all waiting clients that the outcome is unknown, since no leader has settled it in time. */
   abandon(): void {
     this.release();
     for (const item of this.#takeAll()) item.outcomeUnknown();

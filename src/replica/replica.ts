@@ -63,13 +63,13 @@ import { helloOf, makePeers } from './wiring/links.ts';
 import { WitnessCompaction } from './witness/compaction.ts';
 import { LogWalker } from './witness/log-walker.ts';
 
-/** The shell around the core: wires its parts together. {@link EventLoop} drives them. */
+/** The shell around the Raft core, which wires a member's parts together. {@link EventLoop} drives them. */
 export class Replica {
   readonly self: NodeId;
   readonly clusterId: string;
-  /** It stores the log and votes, but has no dataset and serves no clients. */
+  /** A witness stores the log and votes, but has no dataset and serves no clients. */
   readonly isWitness: boolean;
-  /** What this node needs to prove itself to others. */
+  /** Returns the secrets with which this node authenticates to its peers. */
   readonly keys: () => PeerKeys;
   readonly raft: Raft;
   readonly store: LogStore;
@@ -94,7 +94,7 @@ export class Replica {
   /** The time of entries, by which keys expire. */
   readonly clock: LogClock;
   readonly #clockTalk: ClockTalk;
-  readonly #waits = new CommitCallbacks();
+  readonly #commitCallbacks = new CommitCallbacks();
   readonly turns: Turns;
   readonly slowStart: SlowStart = new SlowStart();
   readonly candidacy: Candidacy;
@@ -156,7 +156,7 @@ export class Replica {
     if (snapshot !== null) this.roster.restore(snapshot.configuration, usedIdsOf(snapshot));
     this.snapshots = this.#makeSnapshots(setup);
     const { appender, roster, peers, snapshots } = this;
-    const waits = this.#waits;
+    const waits = this.#commitCallbacks;
     this.space = new LogSpace({ raft, store, peers, snapshots, ...setup });
     const all = { ...setup, ...parts, roster, peers, snapshots, space: this.space, waits };
     this.#leadership = new Leadership({ ...all, clockTalk: this.#clockTalk });
@@ -248,7 +248,7 @@ export class Replica {
       }),
       leadership: this.#leadership,
       clockTalk: this.#clockTalk,
-      waits: this.#waits,
+      waits: this.#commitCallbacks,
       witness: this.isWitness ? new WitnessCompaction(parts) : null,
       mustLeave: () => this.#removed && !this.#stopped,
     });
@@ -296,7 +296,7 @@ export class Replica {
   get isLeader(): boolean {
     return this.raft.role === 'leader';
   }
-  /** The leader that clients can use; 0: none. A witness leads only to hand over (SPEC, W2). */
+  /** The leader that clients can use, or 0. A witness is none: it leads only to hand over (SPEC, W2). */
   get leader(): NodeId {
     const { leader } = this.raft;
     return this.roster.isWitness(leader) ? NO_NODE : leader;
@@ -313,7 +313,7 @@ export class Replica {
     if (!this.isLeader || this.isWitness || this.skips.isPending) return false;
     return this.applied >= this.raft.leadershipStart;
   }
-  /** Clients' commands also wait while the feature level rises. */
+  /** Whether this leader may run clients' commands. They also wait while the feature level rises. */
   get servesReads(): boolean {
     return this.isEstablished && !this.levels.isRising(this.applied);
   }
@@ -382,7 +382,7 @@ export class Replica {
     this.turns.requestForCore();
   }
 
-  /** A client of this leader waits for all nodes, so spared ones get their entries and barriers now. */
+  /** Sends the entries and read barriers that were delayed for slower nodes, since a client waits for all. */
   expedite(): void {
     this.raft.expedite();
     this.turns.requestForCore();
@@ -396,12 +396,12 @@ export class Replica {
     this.touch();
   }
 
-  /** Handles a frame from another node's consensus link. False: the link must be closed. */
+  /** Handles a frame from another node's consensus link. Returns false if the link must be closed. */
   receive(from: NodeId, frame: Frame): boolean {
     return this.#stopped || this.#reception.receive(from, frame);
   }
 
-  /** The same for its priority link. */
+  /** Handles a frame from a priority link, on which copies of heartbeats overtake bulk data. */
   receiveCopy(from: NodeId, frame: Frame): boolean {
     return this.#stopped || this.#reception.receiveCopy(from, frame);
   }
@@ -431,12 +431,12 @@ export class Replica {
     this.touch();
   }
 
-  /** Something out of the ordinary happened: the end of this turn looks at everything. */
+  /** Requests a turn that also runs the periodic tasks, so that they notice a change at once. */
   touch(): void {
     this.turns.requestChores();
   }
 
-  /** Settings were changed at run time. */
+  /** Applies settings that were changed at run time. */
   reconfigure(): void {
     this.raft.configure(raftOptions(this.#settings));
     this.store.log.setFsync(this.#settings.raftLogFsync);

@@ -1,27 +1,26 @@
 import { assert } from '../base/assert.ts';
 import type { Timer, Timers } from '../world/world.ts';
 
-/** In ms, between periodic tasks on a busy node: while its log is full or grows quickly, and otherwise. */
-const CHORES_INTERVAL = 5;
-const CALM_CHORES_INTERVAL = 25;
+/** Milliseconds between periodic tasks under load. The first holds while the log is full or grows quickly. */
+const PERIODIC_INTERVAL = 5;
+const CALM_INTERVAL = 25;
 
 /** A client counts as the only one after so many requests in a row, each sent after the last was answered. */
 const LONE_REQUESTS = 32;
 
 /**
- * When a replica ends its turn: after all readable sockets, at a deadline, or right after an event
- * that its leader awaits. Most turns only move commands on; some also do the chores, everything that
- * has to be looked at now and then.
+ * Decides when a replica ends its turn: after all readable sockets, at a deadline, or right after an event
+ * that the leader waits for. Most turns only move commands on; some also run the periodic tasks ("chores").
  */
 export class Turns {
   readonly #timers: Timers;
   readonly #turn: () => void;
   #timer: Timer | null = null;
-  #due = Number.POSITIVE_INFINITY;
-  #choresAt = Number.NEGATIVE_INFINITY;
+  #deadline = Number.POSITIVE_INFINITY;
+  #periodicAt = Number.NEGATIVE_INFINITY;
   #awaiting: Set<() => void> | null = null;
   #isWanted = false;
-  #hasNews = false;
+  #isRequested = false;
   #isScheduled = false;
   #isUrgent = false;
   /** Invariant: turns do not nest. */
@@ -29,7 +28,6 @@ export class Turns {
   #isStopped = false;
   #lastClient = 0;
   #requestsInRow = 0;
-  /** Turns taken so far. */
   count = 0;
 
   constructor(timers: Timers, turn: () => void) {
@@ -42,13 +40,13 @@ export class Turns {
     return this.#isWanted;
   }
 
-  /** Asks for a turn. */
+  /** Asks for a turn, of whose end the server is told in any case. */
   request(): void {
-    this.#hasNews = true;
+    this.#isRequested = true;
     this.requestForCore();
   }
 
-  /** Asks for a turn for input to the core. The server hears of it only if something comes of that. */
+  /** Asks for a turn for input to the core. The server's features hear of it only if it makes progress. */
   requestForCore(): void {
     this.#isWanted = true;
     if (this.#isScheduled || this.#isUrgent || this.#isStopped) return;
@@ -56,13 +54,13 @@ export class Turns {
     this.#timers.turnEnd(this.#run);
   }
 
-  /** Asks for a turn with chores. */
+  /** Asks for a turn that also runs the periodic tasks. */
   requestChores(): void {
-    this.#choresAt = Number.NEGATIVE_INFINITY;
+    this.#periodicAt = Number.NEGATIVE_INFINITY;
     this.request();
   }
 
-  /** Calls back once, after the next {@link acknowledged}. Most of those cause no turn. */
+  /** Calls back once, after the next {@link acknowledged}. Most acknowledgements cause no turn. */
   afterAcknowledgement(callback: () => void): void {
     this.#awaiting ??= new Set();
     this.#awaiting.add(callback);
@@ -78,18 +76,18 @@ export class Turns {
     });
   }
 
-  /** Whether this turn has to do the chores; if so, they count as done. */
+  /** Whether this turn has to run the periodic tasks. If so, their interval begins again. */
   takeChores(now: number, isCalm: boolean): boolean {
-    if (now < this.#choresAt + (isCalm ? CALM_CHORES_INTERVAL : CHORES_INTERVAL)) return false;
-    this.#choresAt = now;
+    if (now < this.#periodicAt + (isCalm ? CALM_INTERVAL : PERIODIC_INTERVAL)) return false;
+    this.#periodicAt = now;
     return true;
   }
 
   /** Whether {@link request} was called since this was last asked. */
   takeNews(): boolean {
-    const hasNews = this.#hasNews;
-    this.#hasNews = false;
-    return hasNews;
+    const isRequested = this.#isRequested;
+    this.#isRequested = false;
+    return isRequested;
   }
 
   /** Input has arrived from the client with this id, which has `pending` unanswered commands. */
@@ -99,20 +97,20 @@ export class Turns {
     this.#lastClient = client;
   }
 
-  /** Then no other command would join a batch, so all events are urgent. */
+  /** Whether one client sends one command at a time. No batch could then grow, so all events are urgent. */
   get hasLoneClient(): boolean {
     return this.#requestsInRow === LONE_REQUESTS;
   }
 
   /**
-   * An event begins whose outcome the leader waits for: its message, or an answer of the disk. A leader
-   * with several clients gains more by reading them first.
+   * Begins an event whose outcome the leader waits for: a message, or an answer of the disk. A leader with
+   * several clients does not call this, because it gains more by reading them first.
    */
   beginUrgent(): void {
     this.#isUrgent = !this.#isRunning;
   }
 
-  /** If that event alone has asked for a turn, it is taken at once. */
+  /** Ends the urgent event. If nothing else has asked for a turn, the event's turn is taken at once. */
   endUrgent(): void {
     this.#isUrgent = false;
     if (this.#isWanted && !this.#isScheduled) this.#run();
@@ -129,12 +127,12 @@ export class Turns {
     this.#isRunning = false;
   };
 
-  /** Makes sure of a turn by `due`. The timer is set again only if that is sooner. */
-  arm(due: number, now: number): void {
-    if (this.#timer !== null && this.#due <= due) return;
+  /** Makes sure of a turn by `deadline`. The timer is set again only if that is sooner. */
+  arm(deadline: number, now: number): void {
+    if (this.#timer !== null && this.#deadline <= deadline) return;
     this.#timer?.cancel();
-    this.#due = due;
-    this.#timer = this.#timers.after(Math.max(1, Math.ceil(due - now)), this.#elapsed);
+    this.#deadline = deadline;
+    this.#timer = this.#timers.after(Math.max(1, Math.ceil(deadline - now)), this.#elapsed);
   }
 
   readonly #elapsed = (): void => {

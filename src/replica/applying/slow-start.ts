@@ -4,7 +4,7 @@ import { USER_COMMAND } from '../../commands/acl/internal-users.ts';
 import { DEFINITIONS } from '../../commands/definitions/merge.ts';
 import { setSettings } from '../../commands/policy/settings.ts';
 
-/** Entries a second: at first, and more for each one that has been applied. */
+/** The rate in entries a second starts at `FIRST_RATE`, and each applied entry adds `RATE_PER_ENTRY`. */
 const FIRST_RATE = 200;
 const RATE_PER_ENTRY = 0.7;
 /** The rate is also high enough to apply the backlog within so many seconds. */
@@ -12,9 +12,9 @@ const BACKLOG_SECONDS = 3;
 const MAX_BACKLOG = 4096;
 /** V8 has optimized the code after so many entries. */
 const WARM_ENTRIES = 16_384;
-/** After so many ms without a commit, the CPU is free. */
+/** After this many ms without a commit the CPU counts as free, and the backlog is applied at once. */
 const IDLE_TIME = 100;
-/** Entries with these names can change who may log in. */
+/** These commands can change who may log in. */
 const ACCESS_COMMANDS: readonly string[] = [USER_COMMAND, DEFINITIONS, setSettings.name];
 
 /**
@@ -28,7 +28,7 @@ export class SlowStart {
   #isOver = false;
   /** The end of the last append that may change users. */
   #usersChangeAt: LogIndex = NO_INDEX;
-  /** The last entry that may be applied, and how many this process has been allowed. */
+  /** The last entry that may be applied, and how many entries have been allowed since the start. */
   #allowed = 0;
   #count = 0;
   #credit = 0;
@@ -40,13 +40,13 @@ export class SlowStart {
     return this.#isOver;
   }
 
-  /** An append has arrived with these records. Data that only looks like a change of users does no harm. */
+  /** Notes whether an append may change users. A false match in a value only suspends the pacing. */
   received(records: Buffer, last: LogIndex): void {
     if (this.#isOver && this.delayedUntil === NO_INDEX) return;
     if (ACCESS_COMMANDS.some((name) => records.includes(name))) this.#usersChangeAt = last;
   }
 
-  /** Logins are checked in many places, so what was held back before a change of users is applied at once. */
+  /** Whether delayed entries must be applied at once, because logins must not miss a change of users. */
   mustCatchUp(applied: LogIndex): boolean {
     if (applied >= this.delayedUntil) this.delayedUntil = NO_INDEX;
     return applied < this.delayedUntil && applied < this.#usersChangeAt;

@@ -12,7 +12,7 @@ import type { Snapshots } from '../snapshot/snapshots.ts';
 import { Comparisons, roundOf, type Sample } from './comparisons.ts';
 import type { Repair } from './repair.ts';
 
-/** A backlog is applied many rounds a second, and must not be slowed down by sampling each. */
+/** A node with a backlog passes many rounds a second, and sampling each would slow it down. */
 const MIN_SAMPLE_GAP_MS = 50;
 /** Milliseconds that missing voters have to settle a difference before it is reported. */
 const DISPUTE_TIMEOUT = 5000;
@@ -42,12 +42,12 @@ export class DivergenceDetector {
   readonly #setup: DetectorSetup;
   readonly #comparisons: Comparisons;
   #round = 0;
-  /** The applied index when that round began. */
+  /** The applied index when `#round` began. */
   #roundIndex: LogIndex = NO_INDEX;
   #sampledAt: number = Number.NEGATIVE_INFINITY;
   #dispute: Dispute | null = null;
   #isDisputed = false;
-  /** Acted on between entries, since a verdict may come while one is applied. */
+  /** A majority has another checksum. That may turn out during an entry, so {@link turn} acts on it later. */
   #outvoted: { readonly index: LogIndex; readonly majority: readonly NodeId[] } | null = null;
   /** The last index at which a majority had this node's checksum. */
   verifiedIndex: LogIndex = NO_INDEX;
@@ -57,7 +57,6 @@ export class DivergenceDetector {
     this.#comparisons = new Comparisons(setup.raft.self);
   }
 
-  /** As INFO shows it. */
   get status(): 'ok' | 'unchecked' | 'disputed' | 'diverged' {
     if (this.#setup.repair.isUnderWay) return 'diverged';
     if (this.#isDisputed) return 'disputed';
@@ -72,7 +71,7 @@ export class DivergenceDetector {
     this.#sample(index, roundOf(keyspace.clock));
   }
 
-  /** A peer's sample. False if the frame is malformed. */
+  /** Compares a peer's sample with the others. Returns false if the frame is malformed. */
   heard(from: NodeId, header: Buffer): boolean {
     const [index, round, checksum] = readNumbers(header);
     if (index === undefined || round === undefined || checksum === undefined) return false;
@@ -80,7 +79,7 @@ export class DivergenceDetector {
     return true;
   }
 
-  /** Periodic work. */
+  /** Starts a repair, reports a dispute that has lasted, and takes the samples of a node without writes. */
   turn(now: number, applied: LogIndex): void {
     const { clock, snapshots, repair } = this.#setup;
     if (snapshots.isLoading || snapshots.isInstalling) return;
@@ -99,7 +98,7 @@ export class DivergenceDetector {
     this.#roundIndex = applied;
   }
 
-  /** The dataset is replaced: what was found about it no longer holds. */
+  /** Forgets all findings, because the dataset is being replaced. */
   reset(): void {
     this.#comparisons.clear();
     this.#outvoted = null;

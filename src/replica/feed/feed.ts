@@ -17,10 +17,10 @@ const EXEC: Buffer = encodeCommand(['EXEC']);
 const GETACK: Buffer = encodeCommand(['REPLCONF', 'GETACK', '*']);
 const SELECT: Buffer = encodeCommand(['SELECT', '0']);
 const SECOND = 1000;
-/** Entries whose offsets are remembered. */
+/** The stream's offset is remembered for this many of the latest entries. */
 const REMEMBERED = 16_384;
 
-/** A feed as this node has derived it, since it began or a snapshot was loaded. */
+/** The replication stream as this node has derived it, since it began or a snapshot was loaded. */
 export class RunningFeed {
   readonly state: FeedState;
   readonly backlog: Backlog;
@@ -54,7 +54,7 @@ export class RunningFeed {
     return this.#offsets[Math.min(this.#last, Math.max(index, this.oldest)) % REMEMBERED] as number;
   }
 
-  /** Appends what was recorded. It begins and ends in database 0, so a reader can start at any entry. */
+  /** Appends an entry's effects. They begin and end in database 0, so a reader can start at any entry. */
   finish(index: number, clock: number): void {
     this.#appendBlock(clock);
     this.recorder.reset();
@@ -62,7 +62,7 @@ export class RunningFeed {
     this.#offsets[index % REMEMBERED] = this.state.offset;
   }
 
-  /** Tells the new id ahead of all that the entry has recorded. */
+  /** Gives the stream a new replication id, and announces it ahead of the current entry's effects. */
   renew(id: string): void {
     renewId(this.recorder.keyspace, this.state, id);
     this.#append(encodeCommand(idMark(id)));
@@ -72,11 +72,11 @@ export class RunningFeed {
     const { state, recorder } = this;
     const { out, wants } = recorder;
     const isNewSecond = clock - (clock % SECOND) > state.pingedAt;
-    // A copy of a standby is no more recent than that standby.
+    // A standby passes on its source's time, because its own replicas are no more recent than it is.
     const relayed = recorder.keyspace.isFollowing ? sourceTime(recorder.keyspace) : null;
-    const hasNews = relayed !== null && relayed - (relayed % SECOND) > (state.relayedAt ?? 0);
-    if (hasNews) state.relayedAt = relayed;
-    if (hasNews || (isNewSecond && (out.count > 0 || wants === 'ping'))) {
+    const hasNewTime = relayed !== null && relayed - (relayed % SECOND) > (state.relayedAt ?? 0);
+    if (hasNewTime) state.relayedAt = relayed;
+    if (hasNewTime || (isNewSecond && (out.count > 0 || wants === 'ping'))) {
       state.pingedAt = clock;
       this.#append(encodeCommand(['PING', String(relayed ?? clock)]));
     }
@@ -96,34 +96,32 @@ export class RunningFeed {
   }
 }
 
-/** Derives the feed while entries are applied. Without one, that costs a few comparisons for each. */
+/** Derives the replication stream from applied entries. Without a stream, each costs a few comparisons. */
 export class Feed {
-  /** The lowest offset that the backlog must keep when it ends at `end`. Set by the server. */
+  /** Returns the lowest offset that a backlog which ends at `end` must keep. The server sets this. */
   keepsFrom: (end: number) => number = () => 0;
   readonly #keyspace: Keyspace;
   #running: RunningFeed | null = null;
-  /** What {@link #running} was made for. */
+  /** The state that {@link #running} was made for. */
   #state: FeedState | null = null;
 
   constructor(keyspace: Keyspace) {
     this.#keyspace = keyspace;
   }
 
-  /** Null: there is no feed. It is another object after a snapshot was loaded. Asked between entries. */
+  /** The stream, or null. Loading a snapshot replaces the object. Read this only between entries. */
   get running(): RunningFeed | null {
     if (this.#keyspace.feed !== this.#state) this.#adopt();
     return this.#running;
   }
 
-  /** Called between entries. */
+  /** Ends the stream. Call this only between entries. */
   end(): void {
     endFeed(this.#keyspace);
     this.#adopt();
   }
 
-  /**
-   * An entry with a nonce is applied, so that what follows cannot pass for a history that was rolled back.
-   */
+  /** Derives a new id from an entry's nonce, so that what follows cannot pass for a rolled-back history. */
   renew(nonce: Buffer): void {
     const { feed, level } = this.#keyspace;
     if (feed === null || level < FIFTH_LEVEL) return;
@@ -136,7 +134,7 @@ export class Feed {
     sendNewMap(running.recorder, before);
   }
 
-  /** An entry is applied; `running` was the feed when it began. */
+  /** Finishes the entry that was just applied. `running` is the stream as it was before that entry. */
   applied(running: RunningFeed | null): void {
     const keyspace = this.#keyspace;
     if (keyspace.isImporting) endFeed(keyspace);
@@ -152,7 +150,7 @@ export class Feed {
 
   #adopt(): void {
     const keyspace = this.#keyspace;
-    // This release would derive other bytes.
+    // This release would derive other bytes than the one that began the stream, so the stream ends.
     if (keyspace.feed?.format !== FEED_FORMAT) keyspace.feed = null;
     const state = keyspace.feed;
     this.#state = state;

@@ -14,8 +14,8 @@ export interface EntryId {
 }
 
 /**
- * `entry`: see `skip-entry.ts`. `command`: a name without a checksum, as balsa 0.2 has it; only the command
- * is left out, so that nodes of both releases agree.
+ * What to leave out. `entry` skips as `skip-entry.ts` describes. `command` skips only the command: that is
+ * what a name without a checksum means in balsa 0.2, and nodes of both releases must agree.
  */
 export type Skip = 'entry' | 'command' | null;
 
@@ -38,9 +38,9 @@ export class ApplyJournal {
   readonly log: Log;
   readonly #settings: JournalSettings;
   readonly #names: readonly string[];
-  /** The parts of these names after the index. */
+  /** The term and checksum of each name in `raft.skip-entry`, by its index. */
   readonly #byIndex: Map<number, string[][]> = new Map();
-  #namesAll = false;
+  #isTracing = false;
 
   constructor(settings: JournalSettings, log: Log) {
     this.#settings = settings;
@@ -54,13 +54,13 @@ export class ApplyJournal {
 
   /** Called before entries are applied. Returns whether {@link begins} must see each of them. */
   look(): boolean {
-    this.#namesAll = this.#settings.raftTrace.includes('raftlog');
-    return this.#namesAll || this.#names.length > 0;
+    this.#isTracing = this.#settings.raftTrace.includes('raftlog');
+    return this.#isTracing || this.#names.length > 0;
   }
 
   /** Called before an entry is applied. Returns what of it to skip. */
   begins(id: EntryId, isCommand: boolean): Skip {
-    if (this.#namesAll) this.log.notice(`applying entry ${entryName(id)}`);
+    if (this.#isTracing) this.log.notice(`applying entry ${entryName(id)}`);
     const wanted = this.#byIndex.get(id.index);
     if (wanted === undefined) return null;
     const name = entryName(id);
@@ -85,7 +85,7 @@ export class ApplyJournal {
     return null;
   }
 
-  /** An entry takes much time or memory, and may take more. */
+  /** Names a costly entry while it still runs, in case the process does not survive it. */
   expensive(id: EntryId): void {
     this.log.notice(`entry ${entryName(id)} takes much time or memory`);
   }
