@@ -94,6 +94,11 @@ export function storageVerdict(measured: Measurements): Verdict {
   const excusedVoters = voters.filter((one) => one.isAvailable && excused?.includes(one));
   assert(2 * excusedVoters.length <= voters.length, 'only a minority is excused');
   assert(verdict.successor === NO_NODE || isShort(own.state), 'only a short leader hands over');
+  const refusesData = verdict.refusal !== null || verdict.growthRefusal !== null;
+  const isForShortage = verdict.refusal === SNAPSHOTS_FAIL || verdict.growthRefusal !== null;
+  assert(peers !== null || !(refusesData || verdict.mustWait), 'only a leader holds up writes');
+  assert(peers === null || !isShort(own.state) || refusesData, 'a short leader takes no data');
+  assert(!isForShortage || verdict.excused.length === 0, 'a refusal for a shortage excuses nobody');
   return verdict;
 }
 
