@@ -10,16 +10,16 @@ const MAX_LOCAL_STEPS = 1_000_000_000;
 /** Memory an entry may use besides its own arguments, unless a leader has set another limit. */
 export const DEFAULT_ENTRY_BYTES: number = 1024 ** 3;
 export const MIN_ENTRY_BYTES: number = 32 * 1024 ** 2;
-/** An entry may use this part of the heap; a read, which ends with its reply, four times as much. */
+/** An entry may use one part in this many of the heap. A read, which ends with its reply, may use more. */
 export const HEAP_PART = 16;
 const READ_FACTOR = 4;
 
-/** Steps per element, by how it is reached; measured with millions of them. */
+/** Steps to visit, look up, insert and compare one element, measured with millions of them. */
 export const LOOK_STEPS = 50;
 export const FIND_STEPS = 400;
 export const PUT_STEPS = 700;
 const COMPARE_STEPS = 50;
-/** Per char that is hashed (the slowest), compared or copied. */
+/** Steps per char that is hashed (the slowest), compared or copied. */
 const CHAR_STEPS = 3;
 /** Bytes per element besides its text: in a reply, and in a new collection. */
 const ANSWERED_BYTES = 16;
@@ -27,18 +27,18 @@ export const KEPT_BYTES = 80;
 /** Large strings count for less: they live outside the heap, and only a full heap ends the process. */
 const RAW_PART = 4;
 
-/** Additional steps an entry may spend on scans. */
+/** At feature level 1, an entry may spend this many additional steps on scans. */
 const MAX_STEPS_ASIDE = 5_000_000_000;
 
-/** An entry that gets this far is noted, so that if it ends the process, the note tells which it was. */
-const NOTED_STEPS = 2_000_000_000;
-const NOTED_PART = 4;
+/** An entry that spends these steps, or this part of its memory, is logged in case it ends the process. */
+const EXPENSIVE_STEPS = 2_000_000_000;
+const EXPENSIVE_PART = 4;
 
 /** Thrown when a command needs more than is left, before it changes anything. */
 export class Overspent extends Error {
   override readonly name = 'Overspent';
   readonly reply: ErrorReply;
-  /** Thrown by {@link Budget.aside}: later commands in the same entry still run. */
+  /** Whether {@link Budget.aside} has thrown it, so that later commands of the same entry still run. */
   readonly isAside: boolean;
 
   constructor(text: string, isAside = false) {
@@ -59,64 +59,64 @@ export function refusalOf(error: unknown): ErrorReply {
  * replicated state and the request, so that it runs out at the same point on every node.
  */
 export class Budget {
-  /** It pays for log entries, which every member runs, and not for reads. */
+  /** Whether the budget pays for log entries, which every member runs, rather than for reads. */
   isForEntry = false;
-  /** What the entry has searched. It outlasts {@link begin}, which some entries call for each step. */
+  /** The indexes that the entry has searched. {@link begin} keeps this: some entries call it per step. */
   indexUsage: IndexUsage | null = null;
   #steps = 0;
   #bytes = 0;
   #limit = 0;
-  /** The limit for all that a script or transaction keeps, with what its present command needs. */
+  /** The limit for what a script or transaction keeps plus what its current command needs. */
   #totalLimit = 0;
-  /** What it keeps outside the dataset, and the least that the dataset has taken since it began. */
+  /** The bytes kept outside the dataset, and the dataset's smallest size, since {@link begin}. */
   #kept = 0;
   #leastHeld: number = Number.POSITIVE_INFINITY;
   /** Bytes that the present command was granted. */
   #granted = 0;
-  #isNoted = false;
+  #isExpensive = false;
   #aside: Budget | undefined = undefined;
   readonly #maxSteps: number;
-  readonly #onNoted: () => void;
+  readonly #onExpensive: () => void;
 
-  /** `onNoted` is called when an entry has become expensive, before it continues. */
+  /** `onExpensive` is called when an entry has become expensive, before it continues. */
   constructor(
     bytes: number = DEFAULT_ENTRY_BYTES,
-    onNoted: () => void = nothing,
+    onExpensive: () => void = nothing,
     maxSteps: number = MAX_STEPS_PER_ENTRY,
   ) {
-    this.#onNoted = onNoted;
+    this.#onExpensive = onExpensive;
     this.#maxSteps = maxSteps;
     this.begin(bytes);
   }
 
   /** Starts over for another entry or read: `bytes` for one command, `total` for all. */
   begin(bytes: number, total: number = bytes): void {
-    this.#steps = Math.min(NOTED_STEPS, this.#maxSteps);
-    this.#bytes = bytes / NOTED_PART;
+    this.#steps = Math.min(EXPENSIVE_STEPS, this.#maxSteps);
+    this.#bytes = bytes / EXPENSIVE_PART;
     this.#limit = bytes;
     this.#totalLimit = total;
     this.#kept = 0;
     this.#leastHeld = Number.POSITIVE_INFINITY;
     this.#granted = bytes;
-    this.#isNoted = false;
+    this.#isExpensive = false;
     this.#aside = undefined;
   }
 
   /**
-   * Level 1 only.
-   *
-   * For costs that may differ between nodes, like those of a scan step, whose boundaries depend on
-   * how a table has grown. When it runs out, only the command that needed more is refused. Commands
-   * that change anything must not use it.
+   * A separate budget, at feature level 1 only, for costs that may differ between nodes, like those of a scan
+   * step, whose boundaries depend on how a table has grown. When it runs out, only the command that needed
+   * more is refused. Commands that change anything must not use it.
    */
   get aside(): Budget {
-    this.#aside ??= new Budget(this.#limit, this.#onNoted, MAX_STEPS_ASIDE);
+    this.#aside ??= new Budget(this.#limit, this.#onExpensive, MAX_STEPS_ASIDE);
     return this.#aside;
   }
 
   /** Steps since {@link begin}, including those owed. */
   get spentSteps(): number {
-    return (this.#isNoted ? this.#maxSteps : Math.min(NOTED_STEPS, this.#maxSteps)) - this.#steps;
+    return (
+      (this.#isExpensive ? this.#maxSteps : Math.min(EXPENSIVE_STEPS, this.#maxSteps)) - this.#steps
+    );
   }
 
   /**
@@ -128,7 +128,7 @@ export class Budget {
     if (held < this.#leastHeld) this.#leastHeld = held;
     this.#granted = Math.min(this.#limit, this.#totalLimit - this.#kept - (held - this.#leastHeld));
     this.#bytes = this.#granted - this.#withheld();
-    if (this.#bytes < 0) this.#over();
+    if (this.#bytes < 0) this.#overdrawn();
   }
 
   /** Bytes spent since {@link beginCommand}. */
@@ -136,88 +136,86 @@ export class Budget {
     return this.#granted - this.#withheld() - this.#bytes;
   }
 
-  /** Memory outside the dataset that outlives its command. The next command has that much less. */
+  /** Charges memory outside the dataset that outlives its command. Later commands have that much less. */
   keep(bytes: number): void {
     this.#kept += bytes;
   }
 
-  /** Bytes that become available once the entry is noted. */
+  /** Returns the bytes that become available only once the entry has been reported as expensive. */
   #withheld(): number {
-    return this.#isNoted ? 0 : this.#limit - this.#limit / NOTED_PART;
+    return this.#isExpensive ? 0 : this.#limit - this.#limit / EXPENSIVE_PART;
   }
 
-  /** Work that is done or about to be done. */
   spendSteps(count: number): void {
     this.#steps -= count;
-    if (this.#steps < 0) this.#over();
+    if (this.#steps < 0) this.#overdrawn();
   }
 
-  /** Memory that is about to be taken. */
+  /** Charges memory before it is allocated. */
   spendBytes(count: number): void {
     this.#bytes -= count;
-    if (this.#bytes < 0) this.#over();
+    if (this.#bytes < 0) this.#overdrawn();
   }
 
-  /** Refuses work at once that what is left cannot pay for. Otherwise it charges nothing. */
+  /** Throws at once if the rest of the budget cannot pay for this work. Otherwise it charges nothing. */
   expect(steps: number, bytes = 0): void {
     if (this.spentSteps + steps > this.#maxSteps) this.spendSteps(steps);
     if (bytes > this.#bytes + this.#withheld()) this.spendBytes(bytes);
   }
 
-  /** Memory already taken by a completed change. Never throws: a transaction stops at its next step. */
+  /** Charges the memory of a completed change. It never throws: a transaction stops at its next step. */
   owe(bytes: number): void {
     this.#bytes -= bytes;
   }
 
-  /** The same for work. */
+  /** Charges the work of a completed change, and never throws. */
   oweSteps(count: number): void {
     this.#steps -= count;
   }
 
-  /** Going through texts of this many chars in total. */
+  /** Charges for hashing, comparing or copying this many chars. */
   text(chars: number): void {
     this.spendSteps(chars * CHAR_STEPS);
   }
 
-  /** Going through this many elements. */
+  /** Charges for visiting this many elements. */
   look(count: number): void {
     this.spendSteps(count * LOOK_STEPS);
   }
 
-  /** Looking up this many elements by name; the names have `chars` chars in total. */
+  /** Charges for looking up this many elements by name; the names have `chars` chars in total. */
   find(count: number, chars = 0): void {
     this.spendSteps(count * FIND_STEPS + chars * CHAR_STEPS);
   }
 
-  /** Sorting this many elements. */
   sort(count: number): void {
     this.spendSteps(count * COMPARE_STEPS * Math.ceil(Math.log2(count + 1)));
   }
 
-  /** Elements in a reply, or on the way there, of `each` bytes. */
+  /** Charges for `count` elements of a reply or an intermediate result, of `each` bytes. */
   answer(count: number, each: number = ANSWERED_BYTES): void {
     this.spendSteps(count * LOOK_STEPS);
     this.spendBytes(count * each);
   }
 
-  /** Elements of a new collection; their names have `chars` chars in total. */
+  /** Charges for the elements of a new collection; their names have `chars` chars in total. */
   put(count: number, each: number = KEPT_BYTES, chars = 0): void {
     this.spendSteps(count * PUT_STEPS + chars * CHAR_STEPS);
     this.spendBytes(count * each);
   }
 
-  /** Bytes of a large string that is created, or kept alive by a reply. */
+  /** Charges for a large string that is created, or kept alive by a reply. */
   raw(length: number): void {
     this.spendSteps(length / RAW_PART);
     this.spendBytes(length / RAW_PART);
   }
 
-  #over(): void {
-    if (!this.#isNoted) {
-      this.#isNoted = true;
-      this.#steps += Math.max(0, this.#maxSteps - NOTED_STEPS);
-      this.#bytes += this.#limit - this.#limit / NOTED_PART;
-      this.#onNoted();
+  #overdrawn(): void {
+    if (!this.#isExpensive) {
+      this.#isExpensive = true;
+      this.#steps += Math.max(0, this.#maxSteps - EXPENSIVE_STEPS);
+      this.#bytes += this.#limit - this.#limit / EXPENSIVE_PART;
+      this.#onExpensive();
     }
     const isAside = this.#maxSteps === MAX_STEPS_ASIDE;
     if (this.#steps < 0) {
@@ -233,14 +231,13 @@ export class Budget {
 
 function nothing(): void {}
 
-/** Total number of chars. */
 export function charsOf(texts: readonly string[]): number {
   let chars = 0;
   for (const text of texts) chars += text.length;
   return chars;
 }
 
-/** For work that only one node does, about itself or its connections: about a second. */
+/** Returns a budget of about a second, for work that a node does about itself or its connections. */
 export function localBudget(): Budget {
   return new Budget(DEFAULT_ENTRY_BYTES, nothing, MAX_LOCAL_STEPS);
 }
