@@ -21,7 +21,7 @@ export function readPart(args: Args, i: number): string | Uint8Array {
 
 /** Every `step`-th argument from `first` on, as strings. */
 export function readStrings(args: Args, first: number, step = 1): string[] {
-  // An array that grows takes room for 17, and a transaction keeps thousands.
+  // An array that grows by `push` allocates 17 elements, and a transaction keeps thousands of arrays.
   const strings = new Array<string>(Math.max(0, Math.ceil((args.count - first) / step)));
   for (let i = 0; i < strings.length; i++) strings[i] = args.string(first + i * step);
   return strings;
@@ -84,7 +84,7 @@ export interface TtlForm {
   readonly kind: 'in' | 'at';
 }
 
-/** The options EX, PX, EXAT and PXAT. */
+/** Recognizes the options EX, PX, EXAT and PXAT. */
 export function ttlForm(args: Args, i: number): TtlForm | undefined {
   if (args.is(i, 'EX')) return EX;
   if (args.is(i, 'PX')) return PX;

@@ -83,7 +83,7 @@ export class CommandTable {
     return this.#known(args) ?? unknownCommand(args);
   }
 
-  /** The same for arguments from another node or the log. */
+  /** Like {@link resolve}, but also finds internal commands: for arguments from another node or the log. */
   resolveInternal(args: Args): DataCommand | LocalCommand | ErrorReply {
     const known = this.#known(args);
     if (known !== undefined) return known;
@@ -132,7 +132,7 @@ export class CommandTable {
   }
 }
 
-/** Null if the command accepts this number of arguments. */
+/** Returns an error if the command does not accept this number of arguments, and otherwise null. */
 export function arityError(command: Command, args: Args): ErrorReply | null {
   const { arity } = command;
   const fits = arity >= 0 ? args.count === arity : args.count >= -arity;
@@ -145,8 +145,8 @@ export function isAbove(command: Command, level: FeatureLevel): boolean {
 }
 
 /**
- * By this `balsa-admin compare` learns that a cluster cannot run a command yet.
- * Tools of other releases match on it, so it is protocol and must not be reworded.
+ * `balsa-admin compare` learns from this text that a cluster cannot run a command yet. Tools of other
+ * releases match on it, so it is protocol and must not be reworded.
  */
 export const NEEDS_LEVEL_TEXT = 'needs feature level';
 

@@ -2,11 +2,11 @@ import { FIRST_LEVEL } from '../base/feature-level.ts';
 import { type Budget, DEFAULT_ENTRY_BYTES, MIN_ENTRY_BYTES } from '../budget/budget.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 
-/** A share is what the leader grants through the log, a sixteenth of its heap: these are half of it. */
+/** The leader grants a share of memory through the log, 1/16 of its heap. This many make half the heap. */
 const SHARES = 8;
 /** The smallest share says only that the heap is between 128 and 512 MB. */
 const SHARES_OF_SMALL_HEAP = 2;
-/** With this, one share is left shortly before a node refuses writes because its heap is full. */
+/** With this factor, one share is left shortly before a node refuses writes because its heap is full. */
 const DATASET_FACTOR = 0.7;
 const MAX_KEPT_BYTES: number = 4 * 1024 ** 3;
 

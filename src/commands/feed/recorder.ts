@@ -17,17 +17,14 @@ import { unwrapped } from '../transactions/wrappers.ts';
 import { EffectWriter, MAX_EFFECT_BYTES, type Word } from './effect-writer.ts';
 import { sendKey } from './key-effects.ts';
 
-/** A command's arguments, or where they are among those of its transaction. Null: it is the entry. */
+/** A command's arguments, or their position in its transaction. Null means the entry's own command. */
 export type Words = { readonly source?: Args | number; readonly words?: number } | null;
 
 const NO_BYTES: Buffer = Buffer.alloc(0);
-/**
- * Beyond its own size, the effects of a command may take so many times the memory that an entry is
- * granted.
- */
+/** A command's effects may exceed its own size by this many times the memory that an entry is granted. */
 const EFFECT_SHARES = 2;
 
-/** Runs a command, and records its effect if there is a feed. */
+/** Runs a command, and records its effect if there is a replication stream. */
 export function runRecorded(
   context: RunContext,
   command: DataCommand,
@@ -39,17 +36,17 @@ export function runRecorded(
   return recorder.record(context, command, request, words);
 }
 
-/** Collects the effects of an entry. Keys that no effect accounts for are sent whole. */
+/** Collects an entry's effects for Redis replicas. Keys that no effect accounts for are sent whole. */
 export class Recorder implements FeedRecorder, Call {
   readonly keyspace: Keyspace;
   readonly out: EffectWriter = new EffectWriter();
   readonly expiredNames: string[] = [];
-  /** The entry asks for a PING even if it has no effect, for acknowledgements, or for SELECT 0. */
+  /** What the entry adds to the stream even without effects: PING, REPLCONF GETACK or SELECT 0. */
   wants: 'ping' | 'acks' | 'select' | null = null;
   mapChange: FeedRecorder['mapChange'] = null;
-  /** Takes what {@link out} holds. */
+  /** Called by {@link endBlock} to append the content of {@link out} to the stream. */
   onBlock: () => void = () => {};
-  // The call. It is reused, as commands with effects do not run each other.
+  // These fields describe the current call. They are reused, as commands with effects never nest.
   command: DataCommand = undefined as never;
   request: unknown = null;
   reply: Reply = null;
@@ -59,7 +56,7 @@ export class Recorder implements FeedRecorder, Call {
   /** The database of each of {@link keys}. */
   #databases: number[] = [];
   #isReplaced = false;
-  // The entry's command.
+  // These fields locate the entry's command, which is parsed only on demand.
   #entry: Buffer = NO_BYTES;
   #start = 0;
   #end = 0;
@@ -71,7 +68,7 @@ export class Recorder implements FeedRecorder, Call {
     this.keyspace = keyspace;
   }
 
-  /** The entry's command lies here until {@link reset}. */
+  /** Starts an entry whose command is in `buffer[start, end)`, which must stay valid until {@link reset}. */
   begin(buffer: Buffer, start: number, end: number): void {
     this.#entry = buffer;
     this.#start = start;
@@ -94,7 +91,7 @@ export class Recorder implements FeedRecorder, Call {
     const { effect } = command;
     if (effect === undefined || effect === null) return command.run(context, request);
     this.sendResults();
-    if (this.#usesLoan(context, command, words)) {
+    if (this.#usesCopiedKey(context, command, words)) {
       const reply = command.run(context, request);
       this.sendResults();
       return reply;
@@ -109,8 +106,8 @@ export class Recorder implements FeedRecorder, Call {
     return this.reply;
   }
 
-  /** Replicas do not have the keys that another group has lent, so they cannot repeat such a command. */
-  #usesLoan({ db }: RunContext, command: DataCommand, words: Words): boolean {
+  /** Replicas lack the keys that were copied from another group, so they cannot repeat a command on them. */
+  #usesCopiedKey({ db }: RunContext, command: DataCommand, words: Words): boolean {
     const { scope } = this.keyspace.crossGroup;
     if (scope?.hasLoans !== true || !(words?.source instanceof Args)) return false;
     return keysOfCommand(command, words.source, db.index).some((one) =>

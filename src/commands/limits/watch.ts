@@ -18,20 +18,20 @@ import { copyLimits, formatLimits, limitsOf, setDataLimits } from './stored.ts';
 /** Puts the leader's data limits into the log before the first write that they affect. */
 export class DataLimitsWatch {
   readonly #settings: DataLimits;
-  /** The term in which the settings were last checked, and their values then. */
+  /** The term in which the settings were last checked, and their values and the feature level then. */
   #term: Term = NO_TERM;
   #checked: DataLimits;
   #level: FeatureLevel = FIRST_LEVEL;
 
-  /** `settings` change in place. */
+  /** The caller changes `settings` in place. */
   constructor(settings: DataLimits) {
     this.#settings = settings;
     this.#checked = copyLimits(settings);
   }
 
   /**
-   * The command to append before a client's write; nearly always null. All entries of earlier terms
-   * must be applied to `keyspace`.
+   * Returns the command that logs changed limits, to be appended before a client's write; nearly always null.
+   * All entries of earlier terms must be applied to `keyspace`.
    */
   news(term: Term, keyspace: Keyspace): Args | null {
     const isSameTerm = term === this.#term;

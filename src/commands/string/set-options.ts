@@ -4,10 +4,10 @@ import { readTtl, type Ttl, type TtlForm, ttlForm } from '../args.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { type Match, readMatch } from './match.ts';
 
-/** What SET and its kin do besides setting a value. */
+/** The options of SET and of the commands that share them. */
 export interface SetOptions {
   readonly condition: 'always' | 'if-absent' | 'if-present' | Match;
-  /** The previous value is the reply. */
+  /** Whether the reply is the previous value (`GET`). */
   readonly getsOld: boolean;
   readonly ttl: Ttl | 'none' | 'keep';
 }

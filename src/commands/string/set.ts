@@ -21,7 +21,6 @@ interface SetRequest {
   readonly name: string;
 }
 
-/** `SET key value`, and options: see {@link readSetOptions}. */
 function parseSet(args: Args): SetRequest | ErrorReply {
   const options = readSetOptions(args, 3, 'set');
   if (isError(options)) return options;

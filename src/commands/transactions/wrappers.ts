@@ -9,10 +9,10 @@ const WRAPPERS: ReadonlyMap<string, number> = new Map([
   ['raft.sparing', 1],
 ]);
 
-/** The fifth character of `raft.`. */
+/** The fifth character of `raft.`, which rules out most commands without making a string. */
 const DOT = 46;
 
-/** What the request of every wrapper has. */
+/** The fields that the parsed request of every wrapper has. */
 interface Wrapped {
   readonly command: DataCommand;
   readonly request: unknown;
@@ -25,7 +25,7 @@ export function unwrappedCommand(command: DataCommand, request: unknown): DataCo
   return unwrappedCommand(inner.command, inner.request);
 }
 
-/** The same for its arguments. */
+/** Returns the arguments of the command inside internal wrappers; any others as they are. */
 export function unwrapped(args: Args): Args {
   if (args.buffer[args.start(0) + 4] !== DOT) return args;
   const skipped = WRAPPERS.get(args.string(0));
