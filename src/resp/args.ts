@@ -6,7 +6,7 @@ import { putBytes } from './put.ts';
 const FIRST_BOUNDS = 16;
 /** {@link Args.relax} frees a larger array. Enough for thousands of arguments. */
 const MAX_IDLE_BOUNDS = 16_384;
-/** A view keeps all its memory alive, so it is shared only if it spans this much of it. */
+/** A view keeps its whole allocation alive, so it is shared only if it spans at least this part of it. */
 const SHARED_PART = 7 / 8;
 const NO_BYTES: Buffer = Buffer.alloc(0);
 
@@ -27,36 +27,37 @@ export class Args {
    */
   rawStart = -1;
   rawEnd = -1;
-  /** If this is `buffer`, the command's bytes never change, and need no copy to be kept. */
-  #lasting: Buffer | null = null;
-  /** Then so many bytes of memory before `buffer` are unused. */
+  /** While this equals `buffer`, the command's bytes never change and can be kept without a copy. */
+  #immutable: Buffer | null = null;
+  /** The unused bytes of memory before such an immutable buffer. */
   #headroom = 0;
 
   /** Declares that the command in `buffer` never changes, and that the bytes before it are unused. */
   lasts(headroom: number): void {
-    this.#lasting = this.buffer;
+    this.#immutable = this.buffer;
     this.#headroom = headroom;
   }
 
-  /** The bytes of argument `i` without a copy, if they last and little else would be kept alive. */
+  /** Returns a view of argument `i` if it is immutable and keeps little else alive; otherwise null. */
   shared(i: number): Buffer | null {
     return this.#isWorthSharing(this.size(i))
       ? this.buffer.subarray(this.start(i), this.end(i))
       : null;
   }
 
-  /** The raw command after `bytes` for the caller to fill, if that needs no copy. Given only once. */
+  /** Returns the raw command behind `bytes` bytes to fill, or null if that needs a copy. It works once. */
   withHead(bytes: number): Buffer | null {
-    if (bytes > this.#headroom || this.rawStart !== 0 || this.#lasting !== this.buffer) return null;
+    if (bytes > this.#headroom || this.rawStart !== 0 || this.#immutable !== this.buffer)
+      return null;
     this.#headroom = 0;
     return Buffer.from(this.buffer.buffer, this.buffer.byteOffset - bytes, bytes + this.rawEnd);
   }
 
   #isWorthSharing(bytes: number): boolean {
-    return this.#lasting === this.buffer && bytes >= SHARED_PART * this.buffer.buffer.byteLength;
+    return this.#immutable === this.buffer && bytes >= SHARED_PART * this.buffer.buffer.byteLength;
   }
 
-  /** Makes room for `count` arguments and keeps those already there. */
+  /** Grows `bounds` to hold `count` arguments, and keeps those already there. */
   reserve(count: number): void {
     if (this.bounds.length >= 2 * count) return;
     const grown = new Int32Array(Math.max(2 * count, this.bounds.length * 2));
@@ -66,7 +67,7 @@ export class Args {
 
   /** Frees memory that only a very long command needed. Forgets the arguments. */
   relax(): void {
-    this.#lasting = null;
+    this.#immutable = null;
     if (this.bounds.length > MAX_IDLE_BOUNDS) this.bounds = new Int32Array(FIRST_BOUNDS);
   }
 

@@ -17,12 +17,12 @@ const MAX_COUNT = 0x7fffffff;
 const FIRST_COPY_BYTES = 256;
 /** Bytes of memory kept between commands. */
 const IDLE_BYTES = 4096;
-/** Once so many bytes have arrived, an argument that ends within so many gets all its room at once. */
-const EARNEST_BYTES = 32 * 1024;
+/** After `LARGE_BYTES` have arrived, an argument that ends within `AT_ONCE_BYTES` is allocated in full. */
+const LARGE_BYTES = 32 * 1024;
 const AT_ONCE_BYTES = 2 * 1024 * 1024;
-/** Room after a large argument, for the options that usually follow it. */
+/** Spare bytes after a large argument, for the options that usually follow it. */
 const TAIL_BYTES = 128;
-/** Room before a large command, so that the log can put its header there instead of copying it. */
+/** Spare bytes before a large command, so that the log can put its header there instead of copying it. */
 const HEADROOM_BYTES = 256;
 const FIRST_BOUNDS = 32;
 
@@ -37,13 +37,12 @@ const EMPTY = Buffer.alloc(0);
 export type Progress = 'command' | 'nothing' | 'more' | 'error';
 
 /**
- * Collects, in its own memory, one command that spans chunks or is not in strict form. A state
- * machine remembers how far it has read, so no byte is read twice. Reports the same errors as Redis
- * 7.
+ * Collects, in its own memory, one command that spans chunks or is not in strict form. A state machine
+ * remembers how far it has read, so no byte is read twice. The errors are those of Redis 7.
  */
 export class CommandGatherer {
   limits: ParserLimits;
-  /** What was wrong, after 'error'. */
+  /** The reason why {@link advance} has returned 'error'. */
   problem = '';
 
   /** The command so far: `#length` bytes. */
@@ -73,7 +72,7 @@ export class CommandGatherer {
     return this.#length;
   }
 
-  /** After 'command' and 'nothing': gathered bytes that follow it. */
+  /** After 'command' or 'nothing', this is the number of gathered bytes that follow the command. */
   get surplus(): number {
     return this.#length - this.#position;
   }
@@ -87,8 +86,8 @@ export class CommandGatherer {
     const spare = this.#own.length - this.#length;
     // The next command of a pipeline must not make a large buffer grow.
     const fits = this.#own.length > IDLE_BYTES && spare > 0 && missing <= spare;
-    const room = Math.min(this.#maxBytes() - this.#length, fits ? spare : MAX_POSITION);
-    const size = Math.min(Math.max(missing, this.#nextCopy), end - start, room);
+    const allowed = Math.min(this.#maxBytes() - this.#length, fits ? spare : MAX_POSITION);
+    const size = Math.min(Math.max(missing, this.#nextCopy), end - start, allowed);
     if (size <= 0) return 0;
     this.#nextCopy *= 2;
     if (this.#length + size > this.#own.length) this.#grow(this.#length + size);
@@ -97,7 +96,7 @@ export class CommandGatherer {
     return size;
   }
 
-  /** Reads on. After 'command', the views in `args` are valid until the next {@link take}. */
+  /** Continues parsing. After 'command', the views in `args` are valid until the next {@link take}. */
   advance(args: Args): Progress {
     if (this.#length === 0) return 'more';
     if (this.#own[0] !== STAR) return this.#inline(args);
@@ -122,7 +121,7 @@ export class CommandGatherer {
     args.count = this.#count;
     args.rawStart = this.#canonical ? 0 : -1;
     args.rawEnd = this.#canonical ? this.#position : -1;
-    // Such a buffer is not used again.
+    // A large buffer is never reused, so the command can be kept without a copy.
     if (this.#own.length > IDLE_BYTES) args.lasts(this.#own.byteOffset);
     return 'command';
   }
@@ -153,11 +152,11 @@ export class CommandGatherer {
     let capacity = Math.max(needed, this.#length * 2, FIRST_COPY_BYTES);
     const end = this.#position + this.#bulk + 2 + TAIL_BYTES;
     if (this.#bulk > end / 2 && needed <= end) {
-      capacity = needed >= EARNEST_BYTES && end <= AT_ONCE_BYTES ? end : Math.min(capacity, end);
+      capacity = needed >= LARGE_BYTES && end <= AT_ONCE_BYTES ? end : Math.min(capacity, end);
     }
     capacity = Math.min(capacity, this.#maxBytes());
     const grown =
-      capacity < EARNEST_BYTES
+      capacity < LARGE_BYTES
         ? Buffer.allocUnsafeSlow(capacity)
         : Buffer.allocUnsafeSlow(HEADROOM_BYTES + capacity).subarray(HEADROOM_BYTES);
     this.#own.copy(grown, 0, 0, this.#length);

@@ -27,7 +27,7 @@ const EMPTY = Buffer.alloc(0);
 export class CommandParser {
   #limits: ParserLimits;
   #error = '';
-  /** If not empty, it holds the beginning of a command, and the chunk what follows. */
+  /** Unless the gatherer is empty, it holds the beginning of a command, and the chunk holds the rest. */
   readonly #gatherer: CommandGatherer;
 
   /** The pushed bytes; `#at` to `#end` is unread. Owned by the caller unless `#chunkIsOwn`. */
@@ -41,13 +41,13 @@ export class CommandParser {
     this.#gatherer = new CommandGatherer(limits);
   }
 
-  /** May be replaced at any time; lengths already accepted stay valid. */
+  /** The limits may be replaced at any time; lengths already accepted stay valid. */
   set limits(limits: ParserLimits) {
     this.#limits = limits;
     this.#gatherer.limits = limits;
   }
 
-  /** After `'error'`: the error reply, without the leading `-`. Empty before. */
+  /** The error reply without its leading `-`, once {@link next} has returned `'error'`; empty before. */
   get error(): string {
     return this.#error;
   }
@@ -137,7 +137,7 @@ export class CommandParser {
     }
   }
 
-  /** Common between commands typed by hand, and cheaper to skip in place. */
+  /** Blank lines are common between commands typed by hand, and cheaper to skip here than to gather. */
   #skipBlankLines(): void {
     const chunk = this.#chunk;
     const end = this.#end;
@@ -160,8 +160,8 @@ export class CommandParser {
     }
     if (!this.#chunkIsOwn || this.#end + more.length > this.#chunk.length) {
       // A long pipeline is read ahead all the time, and must not leave a trail of large buffers.
-      const hasRoom = this.#chunkIsOwn && needed * 1.5 <= this.#chunk.length;
-      const grown = hasRoom
+      const canReuse = this.#chunkIsOwn && needed * 1.5 <= this.#chunk.length;
+      const grown = canReuse
         ? this.#chunk
         : Buffer.allocUnsafeSlow(this.#chunkIsOwn ? needed * 2 : needed);
       this.#chunk.copy(grown, 0, this.#at, this.#end);

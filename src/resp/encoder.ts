@@ -28,13 +28,13 @@ const OK_BYTES: Buffer = Buffer.from('+OK\r\n');
 
 /** Accounts for a writer's memory. */
 export interface Room {
-  /** Asked before a reply takes more than {@link KEPT_BYTES}. */
+  /** Returns whether a single reply may take `bytes`. It is called for more than {@link KEPT_BYTES}. */
   grants(bytes: number): boolean;
-  /** Told when smaller replies together need that much more. */
+  /** Reports that small replies have made the buffer grow by `bytes`, which cannot be refused. */
   grows(bytes: number): void;
 }
 
-const ANY_ROOM: Room = { grants: () => true, grows: () => {} };
+const UNLIMITED: Room = { grants: () => true, grows: () => {} };
 
 /**
  * Encodes replies one after another into a growing buffer, which is reused from turn to turn.
@@ -44,22 +44,21 @@ export class ReplyWriter {
   /** The output is in `[0, length)`. Any write may replace the buffer. */
   buffer: Buffer = EMPTY;
   length = 0;
-  /** Of {@link buffer}. */
+  /** A {@link Block} over {@link buffer}, for copies from other blocks. */
   #block: Block = EMPTY_BLOCK;
-  /** The length the buffer may grow to; beyond it {@link TOO_SHORT} is thrown. */
+  /** The output may grow to this length; beyond it {@link MUST_MEASURE} is thrown. */
   #most = Number.POSITIVE_INFINITY;
-  /** The present reply may still ask to grow to {@link LIMITS.unmeasuredReplyBytes} unmeasured. */
+  /** Whether the current reply may still ask to grow to {@link LIMITS.unmeasuredReplyBytes} unmeasured. */
   #mayAsk = false;
-  readonly #room: Room;
+  readonly #quota: Room;
 
-  constructor(room: Room = ANY_ROOM) {
-    this.#room = room;
+  constructor(quota: Room = UNLIMITED) {
+    this.#quota = quota;
   }
 
   /**
-   * Like {@link write}, but measures a large reply, so that it is not copied each time the buffer
-   * grows. Returns false and writes nothing if the reply is longer than {@link MAX_REPLY_BYTES},
-   * or is granted no room.
+   * Like {@link write}, but measures a large reply, so that it is not copied each time the buffer grows.
+   * Returns false and writes nothing if the reply exceeds {@link MAX_REPLY_BYTES} or is denied the memory.
    */
   fits(reply: Reply, protocol: 2 | 3): boolean {
     const isSmall =
@@ -84,13 +83,13 @@ export class ReplyWriter {
       this.write(reply, protocol);
       return true;
     } catch (error) {
-      if (error !== TOO_SHORT) throw error;
+      if (error !== MUST_MEASURE) throw error;
     } finally {
       this.#most = Number.POSITIVE_INFINITY;
     }
     this.length = length;
     const size = replyBytes(reply);
-    if (size > MAX_REPLY_BYTES || !this.#room.grants(size)) return false;
+    if (size > MAX_REPLY_BYTES || !this.#quota.grants(size)) return false;
     if (this.buffer.length - length < size) this.#grow(size);
     this.write(reply, protocol);
     return true;
@@ -108,7 +107,6 @@ export class ReplyWriter {
     else this.#special(reply, protocol);
   }
 
-  /** Appends bytes as they are. */
   raw(bytes: Uint8Array): void {
     const size = bytes.length;
     if (this.buffer.length - this.length < size) this.#grow(size);
@@ -137,7 +135,6 @@ export class ReplyWriter {
     this.length = at + 2;
   }
 
-  /** Like {@link bulk}, for bytes. */
   bulkBytes(bytes: Uint8Array): void {
     const size = bytes.length;
     if (this.buffer.length - this.length < size + FRAME_BYTES) this.#grow(size + FRAME_BYTES);
@@ -303,18 +300,18 @@ export class ReplyWriter {
     this.ascii('\r\n');
   }
 
-  /** Makes room for `size` more bytes. */
+  /** Replaces the buffer with one that holds at least `size` more bytes. */
   #grow(size: number): void {
     const needed = this.length + size;
     if (needed > this.#most) {
       this.#most += LIMITS.unmeasuredReplyBytes - KEPT_BYTES;
-      if (!this.#mayAsk || needed > this.#most || !this.#room.grants(LIMITS.unmeasuredReplyBytes))
-        throw TOO_SHORT;
+      if (!this.#mayAsk || needed > this.#most || !this.#quota.grants(LIMITS.unmeasuredReplyBytes))
+        throw MUST_MEASURE;
       this.#mayAsk = false;
     }
     const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.buffer.length * 2, FIRST_BYTES));
     if (size <= KEPT_BYTES && grown.length > KEPT_BYTES)
-      this.#room.grows(grown.length - this.length);
+      this.#quota.grows(grown.length - this.length);
     grown.set(this.view());
     this.buffer = grown;
     this.#block = new Block(grown);
@@ -322,7 +319,7 @@ export class ReplyWriter {
 }
 
 /** Thrown inside {@link ReplyWriter.fits}, which then measures the reply. */
-const TOO_SHORT = new Error('the reply is a large one');
+const MUST_MEASURE = new Error('the reply is a large one');
 
 /** Upper estimate of a reply's bytes. Counting may stop once it exceeds {@link MAX_REPLY_BYTES}. */
 export function replyBytes(reply: Reply): number {
