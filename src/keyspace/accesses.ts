@@ -4,15 +4,15 @@ import type { UnixMs } from '../base/ids.ts';
 const EPOCH = 1577836800;
 const FREQUENCY_BITS = 8;
 const MAX_FREQUENCY = 255;
-/** A new key has this one, so that it is not evicted before it could be used. */
+/** A new key starts at this frequency, so that it is not evicted before it could be used. */
 const FIRST_FREQUENCY = 5;
 const SECONDS_MASK: number = 2 ** (32 - FREQUENCY_BITS) - 1;
-/** 193 days. Longer ones begin again; just below that, the key was used by a clock ahead of this one. */
+/** 193 days. Idle times wrap a day later; one within that day is taken to come from a clock that is ahead. */
 export const MAX_IDLE_SECONDS: number = SECONDS_MASK - 86400;
 
-/** What the settings say about counting uses. */
+/** The settings of the LFU counter. */
 export interface FrequencySettings {
-  /** The higher, the more uses it takes to reach the same frequency. */
+  /** The higher this is, the more uses it takes to reach the same frequency. */
   readonly logFactor: number;
   /** Minutes after which a key's frequency falls by one; 0: never. */
   readonly decayMinutes: number;
@@ -24,16 +24,16 @@ export interface FrequencySettings {
  * eviction that each node has for itself, not part of the replicated state.
  */
 export class Accesses {
-  /** The running command's client has sent CLIENT NO-TOUCH. */
+  /** Whether the running command's client has sent CLIENT NO-TOUCH. */
   isSuspended = false;
-  /** False under the LRM policies, for which only a change is a use. */
+  /** Whether a read counts as a use. Under the LRM policies only a change does. */
   countsReads = true;
-  /** Null: only times are noted. */
+  /** The LFU settings. While they are null, only the time of a use is recorded. */
   counting: FrequencySettings | null = null;
-  /** Never 0. */
+  /** The state of a xorshift generator, which must never be 0. */
   #random = 1;
 
-  /** The word of a key used at `now`, with that of its last use, or 0 for a new one. */
+  /** Returns the access word of a key used at `now`. `word` is its previous one, or 0 for a new key. */
   next(word: number, now: UnixMs): number {
     if (this.isSuspended && word !== 0) return word;
     const seconds = secondsOf(now);
@@ -52,7 +52,7 @@ export class Accesses {
     if (period === 0) return frequency;
     const seconds = secondsOf(now);
     const before = seconds - idleSeconds(word, now);
-    // By the ends of periods: a key in constant use would never be idle for a whole one.
+    // Period boundaries are counted, because a key in constant use is never idle for a whole period.
     const passed = Math.floor(seconds / period) - Math.floor(before / period);
     return Math.max(0, frequency - passed);
   }
@@ -63,7 +63,7 @@ export class Accesses {
     return this.#chance() * (above * logFactor + 1) < 1 ? frequency + 1 : frequency;
   }
 
-  /** From 0 to 1. Its quality hardly matters, its speed does: every command calls it. */
+  /** Returns a random number from 0 to 1. Speed matters more than quality: every command calls this. */
   #chance(): number {
     let x = this.#random;
     x ^= x << 13;
@@ -79,7 +79,7 @@ export function accessWord(now: UnixMs, frequency: number = FIRST_FREQUENCY): nu
   return (secondsOf(now) << FREQUENCY_BITS) | Math.min(frequency, MAX_FREQUENCY);
 }
 
-/** Seconds since the use that a word tells of. */
+/** Returns the seconds since the use that an access word records. */
 export function idleSeconds(word: number, now: UnixMs): number {
   const idle = (secondsOf(now) - (word >>> FREQUENCY_BITS)) & SECONDS_MASK;
   return idle > MAX_IDLE_SECONDS ? 0 : idle;

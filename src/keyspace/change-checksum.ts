@@ -1,6 +1,6 @@
 import type { Value } from './value.ts';
 
-/** Bytes read, evenly spread. Few of a value: it comes from the log, or from a script's argument. */
+/** About this many bytes are sampled. A value needs few: it comes from the log or a script's argument. */
 const VALUE_BYTES = 8;
 const ARGUMENT_BYTES = 64;
 const DELETED = 0x5bd1e995;
@@ -36,7 +36,7 @@ export class ChangeChecksum {
     this.#add(keyHash, DELETED);
   }
 
-  /** An argument that a script has computed for a write, and that therefore is not in the log. */
+  /** Adds an argument that a script has computed for a write, and that therefore is not in the log. */
   argument(bytes: Uint8Array, start: number, end: number): void {
     const stride = strideFor(end - start, ARGUMENT_BYTES);
     let hash = 0;
@@ -55,7 +55,7 @@ export function mix(hash: number, word: number): number {
   return product ^ (product >>> 15);
 }
 
-/** In constant time: a sample of a string, the size of anything that is edited in place. */
+/** Hashes a sample of a string, or the size of a value that is edited in place, in constant time. */
 export function hashOfValue(value: Value): number {
   if (typeof value === 'string') return hashOfString(value);
   if (typeof value === 'number') return hashOfNumber(value);

@@ -38,17 +38,17 @@ const EMPTY_TABLES_BYTES = 4000;
  * `changes` is the number of changes that INFO counts for a write, as in Redis.
  */
 export class Database extends ReadableDatabase {
-  /** Grows with every change, also by a rollback. For caches; it differs between nodes. */
+  /** This counter for caches grows with every change, rollbacks included. It differs between nodes. */
   revision = 0;
   #pages: KeyPages;
   #unpacked: UnpackedValues;
-  /** Its part of the state's weight. */
+  /** This database's part of {@link SharedState.weight}. */
   weight = 0;
   #journal: Journal | undefined = undefined;
   /** Created by the first change under a journal. */
   #keyJournal: KeyJournal | undefined = undefined;
 
-  /** `pagesId`: the id of its keys in the snapshot they are loaded from. */
+  /** `pagesId` is the id of the database's keys in the snapshot that they are loaded from. */
   constructor(index: number, state: SharedState, hash: KeyHash, pagesId?: number) {
     super(index, state, hash);
     this.#pages = this.#newPages(pagesId);
@@ -60,12 +60,12 @@ export class Database extends ReadableDatabase {
     return new KeyPages(this.state.changes, keys, id);
   }
 
-  /** Its keys in snapshots. */
+  /** The keys, divided into the parts that snapshots write. */
   get pages(): KeyPages {
     return this.#pages;
   }
 
-  /** Set while a transaction may be rolled back. */
+  /** The undo journal, which is set while a transaction may be rolled back. */
   get journal(): Journal | undefined {
     return this.#journal;
   }
@@ -119,12 +119,12 @@ export class Database extends ReadableDatabase {
   /** Notes that the value of an existing key has another encoding, but the same content. */
   reweigh(key: string): void {
     const id = this.#findLive(key);
-    if (id !== -1) this.#follow(id, key, this.entries.value(id));
+    if (id !== -1) this.#updateDerived(id, key, this.entries.value(id));
   }
 
   /** Returns whether the key existed. */
   delete(key: string, changes = 1): boolean {
-    // A followed server may delete a hash that only its own HDEL has made count as gone.
+    // A Redis master may delete a hash that counts as expired here only because of the master's own HDEL.
     const id = this.#findLive(key, this.state.isForSource && this.state.level > SECOND_LEVEL);
     if (id === -1) return false;
     this.#remove(id);
@@ -145,7 +145,7 @@ export class Database extends ReadableDatabase {
     return true;
   }
 
-  /** Notes when and how often a key was used elsewhere. */
+  /** Sets a key's last access time and LFU counter, as RESTORE and imports give them. */
   setUse(key: string, lastUse: UnixMs, frequency?: number): void {
     const id = this.table.find(key);
     if (id !== -1) this.entries.setWord(id, ACCESSED, accessWord(lastUse, frequency));
@@ -170,7 +170,7 @@ export class Database extends ReadableDatabase {
     return true;
   }
 
-  /** Removes all keys but those on their way to or from another group. Returns how many. */
+  /** Removes all keys except those that are moving to or from another group. Returns how many. */
   flush(): number {
     if (this.state.slots?.isMoving !== true) return this.clear();
     const keys: string[] = [];
@@ -200,7 +200,7 @@ export class Database extends ReadableDatabase {
     return count;
   }
 
-  /** Prepares an empty database for as many keys. */
+  /** Sizes the table of an empty database for this many keys. */
   reserve(keys: number): void {
     this.table.reserve(keys);
   }
@@ -214,7 +214,7 @@ export class Database extends ReadableDatabase {
     });
   }
 
-  /** The same for the keys that `add` adds. */
+  /** Like {@link restore}, for the keys that the callback adds. */
   restoreWith(add: (restoring: Restoring) => void): void {
     const first = this.size;
     this.revision++;
@@ -229,13 +229,13 @@ export class Database extends ReadableDatabase {
   restoreValue(id: number, value: Value): void {
     this.revision++;
     this.entries.setValue(id, value);
-    this.#follow(id, this.entries.key(id), value);
+    this.#updateDerived(id, this.entries.key(id), value);
     this.expiry.keepIfEmptied(id);
   }
 
   /**
-   * Deletes the key, or up to `limit` fields of the hash, with the earliest deadline, if that has
-   * passed. Returns how many keys or fields were deleted, 0 if nothing is due.
+   * Deletes the key, or up to `limit` fields of the hash, with the earliest deadline, if that has passed.
+   * Returns how many keys or fields were deleted, 0 if nothing has expired.
    */
   expireSome(limit: number): number {
     if (this.nextDeadline() > this.state.clock) return 0;
@@ -245,14 +245,14 @@ export class Database extends ReadableDatabase {
       this.state.expired++;
       return 1;
     }
-    this.#meet(id);
+    this.#beforeWrite(id);
     const { gone, isEmpty } = this.expiry.expireFields(id, limit);
     if (isEmpty) this.#remove(id, 'fields-gone');
     else this.#edited(id, this.entries.key(id), 0, 'fields-expired');
     return gone;
   }
 
-  /** Looks at every key: see {@link Expiry.keepIfEmptied}. */
+  /** Scans all keys for hashes without fields, which {@link Expiry.keepIfEmptied} explains. */
   treatEmptiedHashes(how: 'hide' | 'show' | 'delete'): void {
     for (let id = this.size - 1; id >= 0; id--) {
       const isEmptied = !this.entries.hasText(id) && this.expiry.keepIfEmptied(id, how === 'hide');
@@ -278,7 +278,7 @@ export class Database extends ReadableDatabase {
     this.state.observer?.replaced(index);
   }
 
-  /** All keys under this number are about to disappear. */
+  /** Records for WATCH that all keys under this database number are about to disappear. */
   #noteAllGone(): void {
     if (this.size > MAX_GONE_AT_ONCE) this.history.clearedAt = this.state.index;
     else for (let id = 0; id < this.size; id++) this.#noteGone(id);
@@ -289,12 +289,12 @@ export class Database extends ReadableDatabase {
     this.state.noteDeletion(this.index, this.entries.word(id, HASH), version);
   }
 
-  #findLive(key: string, takesGone = false): number {
+  #findLive(key: string, includesExpired = false): number {
     const id = this.table.find(key);
     if (id === -1) return id;
-    this.#meet(id);
+    this.#beforeWrite(id);
     if (this.#journal !== undefined) this.#recordKey(this.#journal, id, key);
-    if (takesGone || !this.expiry.isGone(id)) return id;
+    if (includesExpired || !this.expiry.isGone(id)) return id;
     if (this.state.isForSource) this.expiry.keepIfEmptied(id);
     if (this.state.isFollowing) return -1;
     this.expiry.count(id);
@@ -303,8 +303,8 @@ export class Database extends ReadableDatabase {
     return this.table.find(key);
   }
 
-  /** Notes that a write may change the entry or its value. */
-  #meet(id: number): void {
+  /** Prepares entry `id` for a change: a running snapshot saves it, and a packed value is unpacked. */
+  #beforeWrite(id: number): void {
     this.#pages.beforeKey(id);
     if (this.entries.hasText(id)) {
       this.#separateTexts(id);
@@ -321,20 +321,20 @@ export class Database extends ReadableDatabase {
     if (isNeeded && this.state.level >= TEXTS_APART_LEVEL) this.#pages.separateTexts(id);
   }
 
-  /** Entry `id` has got another value. */
+  /** Updates the bookkeeping after entry `id` has been given another value. */
   #placed(id: number, key: string, value: Value): void {
     if (typeof value === 'object') this.#unpacked.open(id);
     else this.#separateTexts(id);
     this.#written(id, key, value);
   }
 
-  /** The value as far as a journal needs it: a short text it has already. */
-  #lost(id: number): Value {
+  /** Returns the value for the undo journal. A short string is left out, because the journal has a copy. */
+  #undoValue(id: number): Value {
     return this.entries.hasLongText(id) ? this.entries.value(id) : this.entries.outline(id);
   }
 
   #add(key: string, value: Value, changes: number): void {
-    // Level 2 keeps a hash that a followed server has emptied. Replicas must drop it for another type.
+    // Level 2 keeps a hash that a Redis master has emptied. Replicas must drop it for another type.
     if (this.state.isForSource && this.table.find(key) !== -1)
       this.#remove(this.table.find(key), value instanceof HashValue ? 'deleted' : 'fields-gone');
     if (this.#journal !== undefined) this.#keysOf(this.#journal).beforeSet(key, value);
@@ -349,9 +349,9 @@ export class Database extends ReadableDatabase {
     const { interests, changes, observer } = this.state;
     observer?.changed(this.index, this.entries.key(id), how);
     this.onChange?.(this.entries.key(id));
-    this.#meet(id);
+    this.#beforeWrite(id);
     this.#pages.beforeKey(this.size - 1);
-    this.#keyJournal?.beforeDrop(this.entries.key(id), this.#lost(id), this.#bytes(id));
+    this.#keyJournal?.beforeDrop(this.entries.key(id), this.#undoValue(id), this.#bytes(id));
     noteLost(this.entries.outline(id), changes);
     this.#setWeight(id, 0);
     if (!interests.isEmpty) interests.note(this.index, this.entries.key(id));
@@ -369,11 +369,11 @@ export class Database extends ReadableDatabase {
 
   #written(id: number, key: string, value: Value): void {
     this.state.checksum.written(this.entries.word(id, HASH), value);
-    this.#follow(id, key, value);
+    this.#updateDerived(id, key, value);
   }
 
   /** Updates what depends on the value: its first field deadline, and its weight. */
-  #follow(id: number, key: string, value: Value): void {
+  #updateDerived(id: number, key: string, value: Value): void {
     if (typeof value === 'object' || this.expiry.hasFields(id)) this.expiry.follow(id, value);
     this.#setWeight(id, keyBytes(key, value));
   }
@@ -393,7 +393,7 @@ export class Database extends ReadableDatabase {
 
   #put(id: number, key: string, value: Value, changes: number): void {
     const old = this.entries.outline(id);
-    this.#keyJournal?.beforeSet(key, value, this.#lost(id), this.#bytes(id));
+    this.#keyJournal?.beforeSet(key, value, this.#undoValue(id), this.#bytes(id));
     if (typeof old === 'object' && old !== value) noteLost(old, this.state.changes);
     this.#pages.texts?.remove(id);
     this.entries.setValue(id, value);
@@ -401,7 +401,7 @@ export class Database extends ReadableDatabase {
     this.#changed(id, key, changes, 'changed');
   }
 
-  /** The key has kept its value, which may have changed in place. */
+  /** Updates the bookkeeping of a key that has kept its value, which may have been changed in place. */
   #edited(id: number, key: string, changes: number, how: KeyChange = 'changed'): void {
     const value = this.entries.outline(id);
     if (typeof value === 'object') this.#written(id, key, value);
@@ -453,7 +453,7 @@ export class Database extends ReadableDatabase {
 
   #revert(key: string, saved?: RecordedKey): void {
     const found = this.table.find(key);
-    if (found !== -1) this.#meet(found);
+    if (found !== -1) this.#beforeWrite(found);
     if (saved === undefined) {
       if (found === -1) return;
       // So that a client that watches the missing key does not see it come and go.

@@ -5,7 +5,7 @@ import { DeadlineHeap } from './tables/deadline-heap.ts';
 import { DEADLINE, type Entries, FIELD_DEADLINE } from './tables/entries.ts';
 import type { Value } from './value.ts';
 
-/** What expires in a database, and when: keys and hash fields. */
+/** The deadlines of a database's keys and hash fields. */
 export class Expiry {
   readonly #state: SharedState;
   readonly #entries: Entries<Value>;
@@ -39,7 +39,6 @@ export class Expiry {
     return this.#keys.size === 0 && this.#fields.size === 0;
   }
 
-  /** The earliest deadline of all; Infinity if there is none. */
   next(): number {
     return Math.min(this.#keys.min(), this.#fields.min());
   }
@@ -60,12 +59,12 @@ export class Expiry {
     return this.#keys.of(id) <= time || this.#fields.of(id) <= time;
   }
 
-  /** The entries for which {@link isDue} holds. One may come twice. */
+  /** Returns the entries for which {@link isDue} holds. An entry may be listed twice. */
   dueBy(time: number): number[] {
     return this.#keys.idsUntil(time).concat(this.#fields.idsUntil(time));
   }
 
-  /** Whether some fields of the value are gone but not deleted yet. */
+  /** Whether some fields of the value have expired but are not deleted yet. */
   isPartlyGone(id: number): boolean {
     return this.hasFields(id) && this.#fields.of(id) <= this.#state.clock;
   }
@@ -92,9 +91,9 @@ export class Expiry {
   }
 
   /**
-   * At level 2, a hash stays in the table when a followed server deletes its last field after the deadline.
-   * While the dataset follows, it has the earliest deadline, and so counts as gone. Otherwise it is a key
-   * without fields, as in 0.2, whose logs may go on to write to it. Returns whether it is such a hash.
+   * Returns whether this is a hash without fields. At level 2, one stays in the table when a Redis master
+   * deletes its last field after the deadline. In a replica of Redis it gets deadline 0, and so counts as
+   * expired. Otherwise it stays visible, as in 0.2, whose logs may go on to write to it.
    */
   keepIfEmptied(id: number, isHidden: boolean = this.#state.isFollowing): boolean {
     const value = this.#entries.value(id);
@@ -112,11 +111,11 @@ export class Expiry {
     return this.#entries.word(id, FIELD_DEADLINE) !== 0;
   }
 
-  /** The value; a hash with fields that expire is told the time. */
+  /** Returns the value. A hash with fields that expire is given the current time, so that it hides them. */
   value(id: number): Value {
     const value = this.#entries.value(id);
     const state = this.#state;
-    // A source may give the first field a deadline before the time that a read here has left.
+    // A Redis master may give a first field a deadline that lies before the time that a read left in `asOf`.
     const isTimed = this.hasFields(id) || state.isForSource;
     if (isTimed && value instanceof HashValue) value.asOf = state.goneBy;
     return value;
@@ -131,7 +130,7 @@ export class Expiry {
     return value instanceof HashValue && value.size === 0;
   }
 
-  /** Counts a key that is about to be deleted as expired, or else its fields. */
+  /** Counts a key that is about to be deleted as expired or, if only its fields expired, counts those. */
   count(id: number): void {
     const state = this.#state;
     const value = this.#entries.value(id);
@@ -139,16 +138,16 @@ export class Expiry {
     else state.expiredFields += value.fields;
   }
 
-  /** What is due first: a key, or the fields of a hash. */
+  /** Returns the entry with the earliest deadline, and whether that is the key's or a field's. */
   first(): { readonly id: number; readonly what: 'key' | 'fields' } {
     return this.#keys.min() <= this.#fields.min()
       ? { id: this.#keys.minId(), what: 'key' }
       : { id: this.#fields.minId(), what: 'fields' };
   }
 
-  /** Deletes up to `limit` fields that are due. Returns how many, and whether the hash is empty now. */
+  /** Deletes up to `limit` expired fields. Returns how many, and whether the hash is empty now. */
   expireFields(id: number, limit: number): { readonly gone: number; readonly isEmpty: boolean } {
-    // Told the time, or the size that goes into the checksum would depend on this node's last read.
+    // `value` sets the hash's time. Otherwise the size in the checksum would depend on this node's last read.
     const hash = this.value(id);
     assert(hash instanceof HashValue, 'only hashes have fields that expire');
     if (hash.fields === 0) return { gone: 1, isEmpty: true };
@@ -161,7 +160,7 @@ export class Expiry {
     return { gone, isEmpty: hash.fields === 0 };
   }
 
-  /** An entry is about to be removed. */
+  /** Drops the deadlines of an entry that is about to be removed. */
   forget(id: number): void {
     this.#keys.clear(id);
     this.#fields.clear(id);

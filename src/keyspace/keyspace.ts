@@ -27,14 +27,14 @@ export type { Database } from './database.ts';
 export { PROGRAMS_INDEX } from './state.ts';
 
 const DEFAULT_DATABASES = 16;
-/** In `programs`: the {@link SlotState} as JSON. */
+/** The key of {@link Keyspace.programs} that holds the {@link SlotState} as JSON. */
 export const SLOTS_KEY = 'slots:state';
 const FORMER_SLOTS_KEY = 'slots:former';
 /** The key of {@link Keyspace.programs} that exists while a dataset is being imported. */
 export const LOAD_STATE_KEY = 'load:state';
-/** The one that exists while the dataset follows another server. */
+/** The key of {@link Keyspace.programs} that exists while the dataset is a replica of Redis. */
 export const FOLLOW_STATE_KEY = 'follow:state';
-/** While it does, no entry deletes what is due, so the clock is not moved more often than this to hide it. */
+/** A replica of Redis only hides expired keys, and advances its clock for that at most this often. */
 const HIDING_MS = 100;
 
 /**
@@ -52,16 +52,16 @@ export class Keyspace {
   readonly at: SharedState['at'] = (time, work) => this.#state.at(time, work);
   readonly within: SharedState['within'] = (scope, work) => this.#state.within(scope, work);
   /**
-   * Scripts and functions, as keys of a database that no client can select: so that they are
-   * replicated, saved and compared like all other keys.
+   * The system keyspace: users, scripts, functions and other internal state, as keys of a database that no
+   * client can select. So they are replicated, saved and compared like all other keys.
    */
   programs: Database;
   readonly replaced: ReplacedDatabases;
-  /** Grows when users change, which live among the programs. */
+  /** This counter grows whenever the users in the system keyspace change. */
   usersVersion = 0;
-  /** One name for each step of that since this node has looked. If some are missing, any may have changed. */
+  /** One name per rise of {@link usersVersion} since the last poll. With fewer, any user may have changed. */
   readonly changedUsers: string[] = [];
-  /** Names of users that were deleted since this node has looked, though there may be new ones. */
+  /** The users that were deleted since this node last polled, even if they have been created again. */
   readonly goneUsers: Set<string> = new Set();
   /**
    * Most bytes that an entry may add beyond its own arguments, as set by the leader; undefined if
@@ -70,13 +70,13 @@ export class Keyspace {
   entryBytes: number | undefined;
   /** The milliseconds of {@link clock} that `advanceTime()` has added. Replicated. */
   timeOffset = 0;
-  /** Whether {@link LOAD_STATE_KEY} exists, which every command asks. */
+  /** Caches whether {@link LOAD_STATE_KEY} exists, because every command checks that. */
   isImporting = false;
   /** The last entry that this process has applied as part of an import. Not replicated. */
   importedAt: LogIndex = NO_INDEX;
-  /** Set through the log, so the same on every node. */
+  /** These limits are set through the log, so they are the same on every node. */
   streamLimits: StreamLimits = DEFAULT_STREAM_LIMITS;
-  /** Null: no replica is fed. */
+  /** The state of the replication stream for Redis replicas, or null if there is no stream. */
   feed: FeedState | null = null;
   #recorder: FeedRecorder | null = null;
   #observer: KeyObserver | null = null;
@@ -100,7 +100,7 @@ export class Keyspace {
     }
   }
 
-  /** Whose rules apply to the next entry. Replicated; it only rises. */
+  /** The feature level whose rules apply to the next entry. It is replicated, and only rises. */
   get level(): FeatureLevel {
     return this.#state.level;
   }
@@ -117,7 +117,7 @@ export class Keyspace {
     this.#state.checksum.value = 0;
   }
 
-  /** Those that following has left without fields at level 2. */
+  /** Deletes the empty hashes that replication from Redis left at level 2. */
   deleteEmptiedHashes(): void {
     this.#treatEmptiedHashes('delete');
     this.#state.hasEmptiedHashes = false;
@@ -138,7 +138,7 @@ export class Keyspace {
     return this.#state.formerSlots;
   }
 
-  /** Never under a journal: a rollback would not restore {@link slots}. */
+  /** Must not be called under an undo journal, because a rollback would not restore {@link slots}. */
   setSlots(state: SlotState): void {
     if (!isSamePlacement(state.placement, this.slots?.state.placement))
       for (const database of this.#databases) database.dropSlotIndex();
@@ -149,7 +149,7 @@ export class Keyspace {
     this.#state.formerSlots = null;
   }
 
-  /** The group stops being sharded. Never under a journal either. */
+  /** Ends the sharding of this group. Like {@link setSlots}, it must not be called under an undo journal. */
   retireSlots(): void {
     const { slots } = this.#state;
     assert(slots?.servesAll === true, 'only a group with all slots can do without its map');
@@ -164,7 +164,7 @@ export class Keyspace {
     this.#state.formerSlots = new SlotView(state);
   }
 
-  /** A snapshot is loaded. */
+  /** Rebuilds the slot maps and the cross-group state from the system keyspace after a snapshot is loaded. */
   restoreSlots(): void {
     const viewAt = (key: string): SlotView | null => {
       const text = this.programs.peek(key);
@@ -176,7 +176,7 @@ export class Keyspace {
     for (const database of this.#databases) database.dropSlotIndex();
   }
 
-  /** Whether {@link FOLLOW_STATE_KEY} exists. Nothing expires then, and only the source may write. */
+  /** Whether the dataset is a replica of Redis. Only that master then writes, or deletes expired keys. */
   get isFollowing(): boolean {
     return this.#state.isFollowing;
   }
@@ -187,12 +187,12 @@ export class Keyspace {
     this.#treatEmptiedHashes(isFollowing ? 'hide' : 'show');
   }
 
-  /** The command that is running may not change the dataset. */
+  /** Whether the running command is forbidden to change the dataset. */
   get isReadOnly(): boolean {
     return this.#state.isFollowing && !this.#state.isForSource;
   }
 
-  /** Runs commands of the server that is followed. They see what is due, which it may have renewed. */
+  /** Runs commands of the Redis master. They see expired keys, which the master may have renewed. */
   asSource<T>(work: () => T): T {
     this.#state.isForSource = true;
     try {
@@ -202,7 +202,6 @@ export class Keyspace {
     }
   }
 
-  /** Number of databases. */
   get count(): number {
     return this.#databases.length;
   }
@@ -227,7 +226,7 @@ export class Keyspace {
     return this.#state.expiredFields;
   }
 
-  /** Changes to the dataset. Like `expired`, the same on every node that applied the same entries. */
+  /** The number of changes. Like `expired`, it is the same on every node that applied the same entries. */
   get dirty(): number {
     return this.#state.dirty;
   }
@@ -289,13 +288,13 @@ export class Keyspace {
     return this.#observer;
   }
 
-  /** Hears of every change to a key from now on. */
+  /** The observer is told of every change to a key from now on. */
   set observer(observer: KeyObserver | null) {
     this.#observer = observer;
     this.#state.listen(both(this.#recorder, observer));
   }
 
-  /** Set while this node derives the {@link feed}. */
+  /** The recorder is set while this node derives the replication stream. */
   get recorder(): FeedRecorder | null {
     return this.#recorder;
   }
@@ -306,13 +305,10 @@ export class Keyspace {
     this.#state.listen(both(recorder, this.#observer));
   }
 
-  /**
-   * Up to which entry each node has stored the log, if this one leads. Set by the server, and no part of
-   * the state.
-   */
+  /** On a leader, returns the last entry that each node has stored. The server sets this function. */
   storedBy: () => readonly number[] = () => [];
 
-  /** Hears which commands make the changes; null, nearly always. */
+  /** This observer is told which commands make the changes. It is nearly always null. */
   get narrator(): CommandObserver | null {
     return this.#state.narrator;
   }
@@ -336,10 +332,10 @@ export class Keyspace {
   advance(time: UnixMs, index: LogIndex): void {
     const state = this.#state;
     state.index = index;
-    const isDue = state.earliestDeadline <= Math.max(time, state.clock) && !state.isFollowing;
-    const limit = isDue ? this.expiryLimit : 0;
+    const mayExpire = state.earliestDeadline <= Math.max(time, state.clock) && !state.isFollowing;
+    const limit = mayExpire ? this.expiryLimit : 0;
     if (time > state.clock) state.clock = time;
-    if (isDue) this.#expire(limit);
+    if (mayExpire) this.#expire(limit);
   }
 
   /** How many expired keys and fields the next entry deletes at most. */
@@ -416,7 +412,7 @@ export class Keyspace {
     return this.#hash;
   }
 
-  /** The snapshot pages of what is remembered of deleted keys. */
+  /** The snapshot pages that hold the versions of deleted keys, which WATCH needs. */
   get deletions(): SlotPages {
     return this.#state.deletions;
   }
@@ -425,12 +421,12 @@ export class Keyspace {
   nextDeadline(): number | undefined {
     if (this.#state.earliestDeadline === Number.POSITIVE_INFINITY) return undefined;
     const deadline = firstToExpire(this.#databases)?.nextDeadline();
-    // That of a deleted key would bring every read here, until the next entry.
+    // The stale deadline of a deleted key would make every read repeat this search until the next entry.
     this.#state.earliestDeadline = deadline ?? Number.POSITIVE_INFINITY;
     return deadline;
   }
 
-  /** Deletes the whole key that {@link advance} would expire next, or expire fields of. Null: none is due. */
+  /** Deletes the whole key that {@link advance} would expire next, or expire fields of, if there is one. */
   deleteNextDue(): { readonly db: number; readonly key: string } | null {
     const database = firstToExpire(this.#databases);
     if (database === undefined || database.nextDeadline() > this.clock) return null;
@@ -465,7 +461,7 @@ export class Keyspace {
     return count;
   }
 
-  /** The next key to expire is locked. It and those behind it count as gone, and are deleted later. */
+  /** Whether the next key to expire is locked. Its deletion, and that of later keys, then has to wait. */
   get isExpiryHeld(): boolean {
     const database = this.crossGroup.ledger.hasLocks ? firstToExpire(this.#databases) : undefined;
     return (

@@ -9,7 +9,7 @@ export interface ModuleLimits {
   readonly bfInitialSize: number;
   readonly bfExpansionFactor: number;
   readonly jsonMaxPathLimit: number;
-  /** 0: the highest. */
+  /** 0 stands for the size in {@link HIGHEST_LIMITS}. */
   readonly jsonMaxDocumentSize: number;
 }
 
@@ -21,10 +21,10 @@ export const DEFAULT_MODULE_LIMITS: ModuleLimits = {
   jsonMaxDocumentSize: 0,
 };
 
-/** The {@link DataLimits} that searches heed. They exist from feature level 5 on. */
+/** The {@link DataLimits} of searches. They exist from feature level 5 on. */
 export interface SearchLimits {
   readonly searchDefaultDialect: number;
-  /** In both, -1 is no limit. */
+  /** For this limit and the next, -1 means unlimited. */
   readonly searchMaxSearchResults: number;
   readonly searchMaxAggregateResults: number;
   readonly searchMinPrefix: number;
@@ -90,8 +90,8 @@ export const DEFAULT_LIMITS: DataLimits = {
 };
 
 /**
- * A higher setting acts like this one. Small encodings are searched and copied whole at a fixed
- * charge, so they must stay small.
+ * Settings above these values are capped. Small encodings are searched and copied whole at a fixed charge, so
+ * they must stay small.
  */
 export const HIGHEST_LIMITS: DataLimits = {
   hashMaxListpackEntries: 1024,
@@ -117,10 +117,10 @@ export const HIGHEST_LIMITS: DataLimits = {
   streamIdmpMaxsize: HIGHEST_PRODUCER_LIMITS.maxSize,
 };
 
-/** For the same reason, no packed set or sorted set takes a new member beyond this size. */
+/** No packed set or sorted set takes a new member beyond this size, because its charge is fixed too. */
 export const MAX_LISTPACK_BYTES: number = 16 * 1024;
 
-/** Spelled out because the leader asks before every write, and a loop over names is much slower. */
+/** The leader calls this before every write, so it is spelled out: a loop over names is much slower. */
 export function areSameLimits(a: DataLimits, b: DataLimits): boolean {
   return (
     a.hashMaxListpackEntries === b.hashMaxListpackEntries &&

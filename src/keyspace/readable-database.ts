@@ -24,19 +24,22 @@ type NameVisit = (key: string, type: TypeName) => void;
 
 /** The keys of a database and the reads on them, which change no replicated state. */
 export abstract class ReadableDatabase {
-  /** Its number. SWAPDB changes it, so code that keeps a database across commands keeps the number. */
+  /** The database number. SWAPDB changes it, so keep the number across commands, not the object. */
   index: number;
-  /** For collections created here, so that clients cannot choose members that collide. */
+  /** Collections created here use this seeded hash, so that clients cannot choose members that collide. */
   readonly hash: KeyHash;
-  /** What happened to all keys under its number at once. */
+  /** When this database number was last swapped or cleared, which WATCH must know. */
   history: History = new History();
-  /** For search indexes. Unlike an observer it also hears of rollbacks and loans, but not of a flush. */
+  /**
+   * Search indexes listen here. Unlike observers, they hear of rollbacks and of keys that were copied from
+   * another group, but not of a flush.
+   */
   onChange: ((key: string) => void) | null = null;
   protected readonly state: SharedState;
   protected table: KeyTable<Value>;
   protected entries: KeyEntries;
   protected expiry: Expiry;
-  /** Built when it is first needed. */
+  /** The keys by hash slot. This index is built when it is first needed. */
   protected slotIndex: SlotIndex | null = null;
 
   constructor(index: number, state: SharedState, hash: KeyHash) {
@@ -48,18 +51,18 @@ export abstract class ReadableDatabase {
     this.expiry = new Expiry(state, this.entries);
   }
 
-  /** Programs are few and read very often, so their long texts stay where a read need not copy them. */
+  /** System keys are few and read very often, so their long strings stay in the heap, to save a copy. */
   protected newEntries(): KeyEntries {
     const maxChars = this.index === PROGRAMS_INDEX ? MAX_CELL_CHARS : MAX_LONG_CHARS;
     return new KeyEntries(this.hash, maxChars);
   }
 
-  /** Number of keys, including those that are due and will be deleted by the next time entries. */
+  /** The number of keys, including expired ones that have not been deleted yet. */
   get size(): number {
     return this.entries.count;
   }
 
-  /** The same without the keys of slots that this group does not serve. */
+  /** Like {@link size}, but without the keys of slots that this group does not serve. */
   get servedSize(): number {
     const { slots } = this.state;
     if (slots === null || this.size === 0) return this.size;
@@ -134,8 +137,8 @@ export abstract class ReadableDatabase {
   }
 
   /**
-   * Like {@link lookupRead} for a string in its key's cell: where it lies until the next write.
-   * Null for any other key, and then nothing is counted.
+   * Like {@link lookupRead} for a string in its key's cell, but returns its location, which is valid until
+   * the next write. For any other key it returns null and counts nothing.
    */
   lookupText(key: string, now: UnixMs): Span | null {
     const id = this.#live(key);
@@ -149,7 +152,7 @@ export abstract class ReadableDatabase {
     if (this.state.accesses.countsReads) this.used(id, now);
   }
 
-  /** Like {@link read}, but leaves no trace. */
+  /** Like {@link lookupRead}, but counts no hit or miss and records no access. */
   peek(key: string): Value | undefined {
     const id = this.#live(key);
     return id === -1 ? undefined : this.expiry.value(id);
@@ -180,7 +183,7 @@ export abstract class ReadableDatabase {
     return this.state.accesses.frequency(this.entries.word(id, ACCESSED), now);
   }
 
-  /** Its keys as eviction sees them. */
+  /** A view of the keys for eviction. */
   get candidates(): Candidates {
     const swappedAt = this.state.level >= FIFTH_LEVEL ? this.history.swappedAt : NO_INDEX;
     return new Candidates(this.table, this.expiry, this.state.accesses, swappedAt);
@@ -198,15 +201,15 @@ export abstract class ReadableDatabase {
     return this.history.present(this.entries.version(id));
   }
 
-  /** The last write of a key, whatever has expired since: its entry, and its place as a fraction. Or 0. */
+  /** Returns the stamp (`write-order.ts`) of a key's last write, even if it has expired; 0 if missing. */
   stampOf(key: string): number {
     const id = this.table.find(key);
     return id === -1 ? NO_INDEX : this.entries.stamp(id);
   }
 
   /**
-   * Sorts existing keys by their last write. From feature level 5 on it also orders those of one entry, and
-   * SWAPDB keeps it.
+   * Returns a number that sorts existing keys by their last write. From feature level 5 on it also orders the
+   * writes of one entry, and SWAPDB does not change it.
    */
   writtenAt(key: string): number {
     const id = this.state.level < FIFTH_LEVEL ? -1 : this.#live(key);
@@ -228,17 +231,17 @@ export abstract class ReadableDatabase {
     return Math.max(changed, gone, this.history.clearedAt) <= -version;
   }
 
-  /** The key has changed in another group. If it has come and gone there, it is not unchanged. */
+  /** Records a missing key as deleted now. Another group has written it, so a WATCH on it must fail. */
   noteIfMissing(key: string): void {
     if (this.table.find(key) === -1)
       this.state.noteDeletion(this.index, this.hash.of(key), this.state.index);
   }
 
-  /** No entry after this one has created, changed or deleted the key. Nodes may name different ones. */
+  /** Returns an entry after which the key was not created, changed or deleted. Nodes may differ in which. */
   lastChange(key: string): number {
     const id = this.table.find(key);
     const { crossGroup, index } = this.state;
-    // It has expired at some entry that did not delete it.
+    // The key or a field has expired at some entry that did not delete it.
     if (id !== -1 && (this.expiry.isGone(id) || this.expiry.isPartlyGone(id))) return index;
     const changed = this.history.present(id === -1 ? NO_INDEX : this.entries.version(id));
     return Math.max(
@@ -269,7 +272,7 @@ export abstract class ReadableDatabase {
     return this.expiry.next();
   }
 
-  /** The key with that deadline, of which there must be one. */
+  /** Returns the key with the earliest deadline. There must be one. */
   nextToExpire(): string {
     return this.entries.key(this.expiry.first().id);
   }
@@ -303,12 +306,12 @@ export abstract class ReadableDatabase {
     }
   }
 
-  /** The same for the keys of served slots, without reading the values. */
+  /** Visits the name and type of each live key in a served slot, without reading the values. */
   forEachName(visit: NameVisit): void {
     for (let id = 0; id < this.size; id++) this.#visit(id, visit);
   }
 
-  /** The same for one slot. */
+  /** Like {@link forEachName}, for one slot. */
   forEachNameIn(slot: number, visit: NameVisit): void {
     const index = this.#bySlot();
     for (let id = index.first(slot); id !== -1; id = index.next(id)) this.#visit(id, visit);
@@ -324,7 +327,7 @@ export abstract class ReadableDatabase {
     return this.table.scan(position, (id) => this.#visit(id, visit));
   }
 
-  /** Gives subscribers Redis's name for what a command did to a key, if the command's own is not it. */
+  /** Names the keyspace event for what a command did to a key, if it is not the command's usual one. */
   tell(key: string, event: string): void {
     this.state.narrator?.told(this.index, key, event);
   }

@@ -20,13 +20,13 @@ export function keyBytes(key: string, value: Value): number {
   return KEY_BYTES + keyCellBytes(key, value) + heapBytes(key) + heapBytes(value);
 }
 
-/** The same for a short name and a text of these lengths. */
+/** Like {@link keyBytes}, from the lengths of a short name and a string value. */
 export function textKeyBytes(name: number, text: number): number {
   if (text <= MAX_CELL_CHARS) return KEY_BYTES + cellBytesFor(name, text);
   return KEY_BYTES + cellBytesFor(name, 0) + WORD_BYTES + textBytes(text);
 }
 
-/** The same for a hash that is packed into a text of this length. */
+/** Like {@link keyBytes}, from the lengths of a short name and the text of a packed hash. */
 export function packedHashKeyBytes(name: number, text: number): number {
   return KEY_BYTES + cellBytesFor(name, 0) + WORD_BYTES + packedMemory(text);
 }

@@ -2,13 +2,13 @@ import { assert } from '../../base/assert.ts';
 import type { ByteWriter } from './byte-writer.ts';
 
 const FIRST_PARTS = 8;
-/** Room for so many parts is never returned; room for more, once it is `SPARSE` times what is needed. */
+/** The arrays shrink only if they are longer than this, and `SPARSE` times as long as needed. */
 export const KEPT_PARTS = 1024;
-/** Changed parts that are sorted at a time, which takes a few milliseconds; and too few to be worth it. */
+/** Changed parts are sorted this many at a time, which takes a few ms. Under `FEW_PARTS`, it does not pay. */
 const SORTED_PARTS = 65_536;
 const FEW_PARTS = 64;
 const SPARSE = 4;
-/** If at least one part in this many has changed, all are gone through to find them in order. */
+/** If at least one part in this many has changed, a sweep over all parts finds them in order. */
 const SWEPT_ONE_IN = 256;
 
 /** The record of a part. */
@@ -46,7 +46,7 @@ export const NO_RECORD: WrittenRecord = { snapshot: 0, sum: 0, bytes: 0 };
  * Callers that change a part must call {@link before} first.
  */
 export abstract class Parts {
-  /** Its id in snapshots; never reused. */
+  /** The id of this object in snapshots. Ids are never reused. */
   readonly id: number;
   protected readonly changes: ChangeLog;
   /** By part: the snapshot for which it last changed. 0: never. */
@@ -57,9 +57,8 @@ export abstract class Parts {
   #sums: Uint32Array = new Uint32Array(FIRST_PARTS);
   /** By part: the bytes of that record. */
   #sizes: Uint32Array = new Uint32Array(FIRST_PARTS);
-  /** Parts that have a record. */
+  /** The number of parts that have a record, and the total bytes of those records. */
   #records = 0;
-  /** Bytes of all those records. */
   recordBytes = 0;
   /** Parts that changed for the snapshot `changes.epoch`, each once. */
   dirty: number[] = [];
@@ -67,8 +66,8 @@ export abstract class Parts {
   #pending: number[] = [];
   #next = 0;
   /**
-   * Parts from `#sweepAt` up to `#sweepEnd` may also have changed for it. The store keeps records sorted:
-   * those that come in any other order, it rewrites several times.
+   * Parts from `#sweepAt` up to `#sweepEnd` may also have changed for that snapshot. They are written in
+   * order, because the store rewrites records several times if they arrive unsorted.
    */
   #sweepAt = 0;
   #sweepEnd = 0;
@@ -84,7 +83,7 @@ export abstract class Parts {
    */
   abstract encode(part: number, into: ByteWriter): boolean;
 
-  /** All of it is gone for good, and in no future snapshot: only its records still matter. */
+  /** Called when the object is gone for good and in no future snapshot. Only its records still matter. */
   release(): void {}
 
   /** The part is about to be changed, added or removed. */
@@ -110,7 +109,6 @@ export abstract class Parts {
     return this.#sizes[part] ?? 0;
   }
 
-  /** Sets the part's record. */
   wrote(part: number, { snapshot, sum, bytes }: WrittenRecord): void {
     this.#grow(part);
     this.#records += Math.sign(snapshot) - Math.sign(this.writtenIn(part));
@@ -129,10 +127,7 @@ export abstract class Parts {
     this.dirty = [];
   }
 
-  /**
-   * A value that no snapshot holds yet was found while snapshot `changes.frozen` is written: parts
-   * 0 to `count` - 1 belong to it.
-   */
+  /** Adds parts 0 to `count` - 1 to the snapshot being written, for a value that no snapshot holds yet. */
   protected freezeAll(count: number): void {
     const snapshot = this.changes.frozen;
     if (count > 0) this.#grow(count - 1);
@@ -142,7 +137,7 @@ export abstract class Parts {
     }
   }
 
-  /** The same for one more part. */
+  /** Like {@link freezeAll}, for a single part. */
   protected freezePart(part: number): void {
     this.#grow(part);
     this.#changed[part] = this.changes.frozen;
@@ -205,7 +200,7 @@ export abstract class Parts {
     for (const part of left) this.before(part);
   }
 
-  /** No snapshot is left: the next one needs all parts. */
+  /** Forgets all records because the stored snapshot is lost, so that the next one writes every part. */
   startOver(): void {
     for (let part = 0; part < this.capacity; part++) {
       if (this.writtenIn(part) === 0) continue;
@@ -214,7 +209,7 @@ export abstract class Parts {
     }
   }
 
-  /** A snapshot is complete: returns the memory of the last parts, if most are gone. */
+  /** Shrinks the arrays after a snapshot is complete, if most parts are gone. */
   trim(): void {
     const most = this.capacity / SPARSE;
     if (this.capacity <= KEPT_PARTS || this.#records > most) return;

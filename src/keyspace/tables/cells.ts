@@ -5,9 +5,9 @@ import { Arenas, FRAME_BYTES } from './arenas.ts';
 export const OWNER_BYTES = 4;
 /** Sizes of cells are multiples of this. */
 const GRAIN = 8;
-/** Sizes differ by at least one part in two to the power of this, so that there are few of them. */
+/** Each doubling of the cell size has at most 2^SIZE_BITS size classes, so that there are few of them. */
 const SIZE_BITS = 4;
-/** The slabs of a size double up to a frame, so that a small database stays small. */
+/** Slabs start with this many cells and double up to a frame, so that a small database stays small. */
 const FIRST_SLAB_CELLS = 2;
 
 /** Size of the smallest cell that has this many bytes, its owner's number included. */
@@ -30,11 +30,11 @@ export class Slab extends Block {
   }
 }
 
-/** The slabs of one size. */
-class Shelf {
+/** The slabs that hold the cells of one size. */
+class SizeClass {
   /** Invariant: all but the last are full, and none is empty. */
   readonly slabs: Slab[] = [];
-  /** Kept, so that a count that swings around a border does not create slabs. */
+  /** One empty slab is kept, so that a count that hovers around a slab boundary does not keep allocating. */
   spare: Slab | null = null;
 }
 
@@ -49,13 +49,13 @@ export interface CellOwners {
  */
 export class Cells {
   readonly #owners: CellOwners;
-  /** By the size of their cells, in grains. */
-  readonly #shelves: (Shelf | undefined)[] = [];
-  /** By their numbers. */
+  /** The size classes, indexed by cell size in units of {@link GRAIN}. */
+  readonly #sizeClasses: (SizeClass | undefined)[] = [];
+  /** The slabs, indexed by their numbers. */
   readonly #slabs: (Slab | null)[] = [];
   readonly #freeNumbers: number[] = [];
   readonly #arenas = new Arenas();
-  /** Of all slabs. */
+  /** The total size of all slabs. */
   bytes = 0;
 
   constructor(owners: CellOwners) {
@@ -66,11 +66,11 @@ export class Cells {
     return this.#slabs[number] as Slab;
   }
 
-  /** Places a new cell, with any content. `size` is one that {@link cellBytes} gave. */
+  /** Allocates an uninitialized cell and tells its owner where. `size` must come from {@link cellBytes}. */
   allocate(owner: number, size: number): void {
-    const shelf = this.#shelf(size);
-    let slab = shelf.slabs.at(-1);
-    if (slab === undefined || slab.end === slab.bytes.length) slab = this.#extend(shelf, size);
+    const sizeClass = this.#sizeClass(size);
+    let slab = sizeClass.slabs.at(-1);
+    if (slab === undefined || slab.end === slab.bytes.length) slab = this.#extend(sizeClass, size);
     const at = slab.end;
     slab.end += size;
     this.handOver(slab, at, owner);
@@ -85,29 +85,30 @@ export class Cells {
   /** Frees a cell. Another one of its size may be placed there. */
   free(slab: Slab, at: number): void {
     const size = slab.cellBytes;
-    const shelf = this.#shelf(size);
-    const last = shelf.slabs.at(-1) as Slab;
+    const sizeClass = this.#sizeClass(size);
+    const last = sizeClass.slabs.at(-1) as Slab;
     last.end -= size;
     if (last !== slab || last.end !== at) {
       last.copy(last.end, size, slab, at);
       this.#owners.placed(slab.view.getInt32(at, true), slab.number, at);
     }
     if (last.end > 0) return;
-    shelf.slabs.pop();
-    if (shelf.spare !== null) this.#drop(shelf.spare);
-    shelf.spare = last;
+    sizeClass.slabs.pop();
+    if (sizeClass.spare !== null) this.#drop(sizeClass.spare);
+    sizeClass.spare = last;
   }
 
-  #shelf(size: number): Shelf {
+  #sizeClass(size: number): SizeClass {
     const grains = size / GRAIN;
-    this.#shelves[grains] ??= new Shelf();
-    return this.#shelves[grains];
+    this.#sizeClasses[grains] ??= new SizeClass();
+    return this.#sizeClasses[grains];
   }
 
-  #extend(shelf: Shelf, size: number): Slab {
-    const slab = shelf.spare ?? this.#create(size, FIRST_SLAB_CELLS * 2 ** shelf.slabs.length);
-    shelf.spare = null;
-    shelf.slabs.push(slab);
+  #extend(sizeClass: SizeClass, size: number): Slab {
+    const slab =
+      sizeClass.spare ?? this.#create(size, FIRST_SLAB_CELLS * 2 ** sizeClass.slabs.length);
+    sizeClass.spare = null;
+    sizeClass.slabs.push(slab);
     return slab;
   }
 

@@ -8,7 +8,7 @@ import type { LogIndex } from '../../base/ids.ts';
  * Numbers are positions: removing an entry moves the last one to its place.
  */
 export class Entries<V> {
-  /** 32-bit words per entry: how many of those named below it has. */
+  /** The number of 32-bit words per entry. Their positions are named below. */
   readonly #stride: number;
   readonly #empty: V;
   readonly #chunks: Chunk<V>[] = [];
@@ -38,7 +38,7 @@ export class Entries<V> {
     return this.key(id) === key;
   }
 
-  /** The same for the key that was hashed last. */
+  /** Like {@link hasKey}, but `key` must be the key that was hashed last, which lets a subclass be faster. */
   hasHashedKey(id: number, key: string): boolean {
     return this.hasKey(id, key);
   }
@@ -51,7 +51,7 @@ export class Entries<V> {
     this.#chunk(id).setValue(id & CHUNK_MASK, value);
   }
 
-  /** One of the words named below. A command reads dozens, so this makes no call of its own. */
+  /** Reads one of the words named below. A command reads dozens, so this inlines `#chunk`. */
   word(id: number, word: number): number {
     const { words } = this.#chunks[id >>> CHUNK_BITS] as Chunk<V>;
     return words[(id & CHUNK_MASK) * this.#stride + word] as number;
@@ -66,12 +66,11 @@ export class Entries<V> {
     return Math.floor(this.stamp(id)) as LogIndex;
   }
 
-  /** The version with the fraction of `write-order.ts`. */
+  /** Returns the version plus a fraction that orders the writes of one log entry (`write-order.ts`). */
   stamp(id: number): number {
     return this.#chunk(id).versions[(id & CHUNK_MASK) * VERSION_STRIDE + VERSION] as number;
   }
 
-  /** Takes a version or a stamp. */
   setVersion(id: number, stamp: number): void {
     this.#chunk(id).versions[(id & CHUNK_MASK) * VERSION_STRIDE + VERSION] = stamp;
   }
@@ -114,7 +113,7 @@ export class Entries<V> {
       target.words[to * stride + i] = source.words[from * stride + i] as number;
       source.words[from * stride + i] = 0;
     }
-    // Keeps one empty chunk, so that a count that swings around a border does not create chunks.
+    // One empty chunk is kept, so that a count that hovers around a chunk boundary does not keep allocating.
     if (from === 0 && this.#chunks.length > (last >>> CHUNK_BITS) + 1) this.#chunks.pop();
     if (last * SPARSE_ONE_IN < source.capacity && source.capacity > FIRST_CHUNK_ENTRIES) {
       this.#chunks.length = 1;
@@ -128,7 +127,7 @@ const CHUNK_ENTRIES: number = 1 << CHUNK_BITS;
 const CHUNK_MASK: number = CHUNK_ENTRIES - 1;
 /** First size of the first chunk, which then doubles: a small database stays small. */
 const FIRST_CHUNK_ENTRIES = 16;
-/** It is halved again when fewer of its places are in use. */
+/** The first chunk is halved again when fewer than one in this many of its entries are in use. */
 const SPARSE_ONE_IN = 3;
 
 /** Words of every entry: its hash, and the next entry in the same bucket, or -1. */
@@ -162,7 +161,7 @@ class Chunk<V> {
   readonly words: Int32Array;
   readonly versions: Float64Array;
   readonly #empty: V;
-  /** Null as long as all are empty. */
+  /** Each of these columns stays null until an entry needs it. */
   #keys: string[] | null = null;
   #values: V[] | null = null;
 
@@ -194,7 +193,7 @@ class Chunk<V> {
     this.#values[at] = value;
   }
 
-  /** New collections are objects only until they are packed into their cells. */
+  /** Frees the value column if it is unused: new collections need it only until they are packed. */
   dropEmptyValues(): void {
     if (this.#values?.every((value) => value === this.#empty)) this.#values = null;
   }

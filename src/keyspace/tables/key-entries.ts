@@ -28,9 +28,9 @@ const NAME_LENGTH: number = OWNER_BYTES;
 const TEXT_LENGTH: number = NAME_LENGTH + 2;
 const HEAD_BYTES: number = TEXT_LENGTH + 2;
 const TAIL_BYTES = 4;
-/** In place of a length: it is in its column. */
+/** This length means that the name or value is not in the cell, but in its column in the heap. */
 const IN_COLUMN = 0x8000;
-/** Added to a length: the text is that of a packed collection. */
+/** This bit of a length marks the text as that of a packed collection. */
 const PACKED = 0x4000;
 const LENGTH_MASK: number = PACKED - 1;
 
@@ -39,7 +39,7 @@ export function fitsCell(value: Value): boolean {
   return typeof value === 'string' && value.length <= MAX_CELL_CHARS;
 }
 
-/** Bytes that the cell of such a key is counted as. */
+/** Returns the cell size that a key's weight counts, for which long texts are not in the cell. */
 export function keyCellBytes(key: string, value: Value): number {
   return cellBytesFor(lengthOf(key, MAX_CELL_CHARS), lengthOf(value, MAX_CELL_CHARS));
 }
@@ -122,7 +122,7 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
     return this.#textLength(id) < PACKED;
   }
 
-  /** Whether it is a long one. */
+  /** Whether the value is a text in the cell with more than {@link MAX_CELL_CHARS} chars. */
   hasLongText(id: number): boolean {
     return isLong(this.#textLength(id));
   }
@@ -144,7 +144,7 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
     return { block, start: textStart(block, at), length: textLength(block, at) & LENGTH_MASK };
   }
 
-  /** The same if the entry {@link hasText}; otherwise null. */
+  /** Like {@link span}, but returns null unless the entry {@link hasText}. */
   textSpan(id: number): Span | null {
     const block = this.#slab(id);
     const at = this.word(id, CELL);
@@ -186,7 +186,7 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
     this.#putPackedTail(id, form, size);
   }
 
-  /** Makes a collection that {@link isPacked} an object that can change. The cell keeps its room. */
+  /** Makes a collection that {@link isPacked} an object that can change. The cell keeps its size. */
   unpack(id: number): void {
     super.setValue(id, this.value(id));
     this.#slab(id).view.setUint16(this.word(id, CELL) + TEXT_LENGTH, IN_COLUMN, true);
@@ -213,7 +213,7 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
     return id;
   }
 
-  /** The same for a packed collection. */
+  /** Like {@link addText}, for a packed collection. */
   addPacked(name: Span, text: Span, form: number, size: number): number {
     const id = this.addBlank(name, PACKED | text.length);
     this.fill(id, text);
@@ -221,7 +221,7 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
     return id;
   }
 
-  /** The same for a text that is given to {@link fill} before it is read. */
+  /** Like {@link addText}, but the caller must {@link fill} in the text before it is read. */
   addBlank(name: Span, length: number): number {
     const id = super.add('', 0);
     this.#create(id, name.length, length);
@@ -241,7 +241,7 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
     if (id < this.count) this.#cells.handOver(this.#slab(id), this.word(id, CELL), id);
   }
 
-  /** As `into.text(this.key(id))`, without making a string. */
+  /** Does what `into.text(this.key(id))` does, without making a string. */
   writeKey(id: number, into: ByteWriter): void {
     const slab = this.#slab(id);
     const at = this.word(id, CELL);
@@ -250,7 +250,7 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
     else into.textFrom(slab, at + HEAD_BYTES, length);
   }
 
-  /** The same for the value of an entry that {@link hasText}. */
+  /** Writes the value of an entry that {@link hasText}, without making a string. */
   writeText(id: number, into: ByteWriter): void {
     const slab = this.#slab(id);
     const at = this.word(id, CELL);
@@ -258,7 +258,7 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
   }
 
   #create(id: number, name: number, text: number): void {
-    this.#cells.allocate(id, roomFor(name, text));
+    this.#cells.allocate(id, cellBytesWithTail(name, text));
     const { view } = this.#slab(id);
     const at = this.word(id, CELL);
     view.setUint16(at + NAME_LENGTH, name, true);
@@ -266,7 +266,7 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
     if (isLong(text)) this.#gotLongText(id);
   }
 
-  /** Gives up the text in the cell, and makes room for one with this length. */
+  /** Discards the text in the cell, and resizes the cell for a text of this length. */
   #resize(id: number, length: number): void {
     const slab = this.#slab(id);
     const at = this.word(id, CELL);
@@ -274,7 +274,7 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
     if (old === IN_COLUMN && length !== IN_COLUMN) super.setValue(id, 0);
     if (isLong(old)) this.longTexts--;
     slab.view.setUint16(at + TEXT_LENGTH, length, true);
-    const size = roomFor(nameLength(slab, at), length);
+    const size = cellBytesWithTail(nameLength(slab, at), length);
     if (size !== slab.cellBytes) {
       this.#cells.allocate(id, size);
       slab.copy(at, textStart(slab, at) - at, this.#slab(id), this.word(id, CELL));
@@ -325,8 +325,8 @@ export function cellBytesFor(name: number, text: number): number {
   return cellBytes(HEAD_BYTES + (name & LENGTH_MASK) + (text & LENGTH_MASK));
 }
 
-/** The same for any text. */
-function roomFor(name: number, text: number): number {
+/** Like {@link cellBytesFor}, but includes the tail of a long text or a packed collection. */
+function cellBytesWithTail(name: number, text: number): number {
   const tail = text > MAX_CELL_CHARS && text !== IN_COLUMN ? TAIL_BYTES : 0;
   return cellBytesFor(name, text + tail);
 }

@@ -8,10 +8,10 @@ const MIN_BUCKETS = 16;
 const MAX_RESERVED = 0x1000000;
 /** Up to this size a table scans exactly like the flat form that a hash may be loaded in. */
 const SMALL_TABLE = 64;
-/** Getting the memory for more buckets at once would be a pause: 100 ms for eight million. */
+/** From this many buckets on, faulting in a new array at once would be a pause: 100 ms for eight million. */
 const MANY_BUCKETS = 0x40000;
-/** So it is touched in steps of this many, one for each key that is added before it is needed. */
-const TOUCH_STEP = 64;
+/** So the new array is faulted in ahead of time, by this many buckets for each key that is added. */
+const PREFAULT_STEP = 64;
 /** Positions of a scan are 0 … this - 1. */
 export const SCAN_POSITIONS: number = 0x100000000;
 
@@ -30,7 +30,7 @@ export class KeyTable<V> {
   readonly #hash: KeyHash;
   /** First entry of each bucket or -1. Its length is a capacity, a power of two. */
   #heads: Int32Array = new Int32Array(MIN_BUCKETS).fill(-1);
-  /** Twice as long, once {@link #heads} is large and nearly full. */
+  /** The next array, twice as long. It exists while {@link #heads} is large and nearly full. */
   #nextHeads: Int32Array | null = null;
   #buckets = MIN_BUCKETS;
   #level = MIN_BUCKETS;
@@ -86,8 +86,8 @@ export class KeyTable<V> {
   }
 
   /**
-   * Takes over the entries from `first` on: new keys that were added past the table, with their hashes. In
-   * a large table each bucket is a cache miss; in this short loop the processor waits for several at once.
+   * Links the entries from `first` on, which were added directly to `entries` with their hashes. In a large
+   * table each bucket is a cache miss; in this short loop the processor waits for several at once.
    */
   linkFrom(first: number): void {
     const { count } = this.entries;
@@ -166,12 +166,12 @@ export class KeyTable<V> {
       return;
     }
     while (at !== -1) {
-      const following = this.entries.word(at, NEXT);
-      if (following === id) {
+      const successor = this.entries.word(at, NEXT);
+      if (successor === id) {
         this.entries.setWord(at, NEXT, next);
         return;
       }
-      at = following;
+      at = successor;
     }
     assert(false, 'every entry is in the bucket of its hash');
   }
@@ -180,7 +180,7 @@ export class KeyTable<V> {
   #split(): void {
     const level = this.#level;
     const added = this.#buckets;
-    this.#makeRoom(added);
+    this.#growHeads(added);
     const source = added - level;
     let id = this.#heads[source] as number;
     let stay = -1;
@@ -202,9 +202,9 @@ export class KeyTable<V> {
     if (this.#buckets === 2 * level) this.#level = 2 * level;
   }
 
-  #makeRoom(bucket: number): void {
+  #growHeads(bucket: number): void {
     const { length } = this.#heads;
-    const ahead = (length - bucket) * TOUCH_STEP;
+    const ahead = (length - bucket) * PREFAULT_STEP;
     if (ahead >= (length < MANY_BUCKETS ? 1 : length)) return;
     this.#nextHeads ??= new Int32Array(2 * length);
     this.#nextHeads[ahead] = -1;

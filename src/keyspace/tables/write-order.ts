@@ -5,15 +5,15 @@
 import { type FeatureLevel, FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { LogIndex } from '../../base/ids.ts';
 
-/** The key of `Keyspace.programs` that exists while there are search indexes. */
+/** The key of the system keyspace that exists while there are search indexes. */
 export const SEARCH_ITEMS_KEY = 'search-items';
 
-/** Two million up to entry 2³², and half as many with each further bit, which is all that a double holds. */
+/** Returns how many places fit in a double's fraction: 2²¹ up to entry 2³², halved by each further bit. */
 function placesIn(version: number): number {
   return 1 << Math.max(0, Math.clz32(version / 2 ** 32) - 11);
 }
 
-/** Writes beyond the last place share it. */
+/** Returns the stamp of a write. All writes beyond the last place share that place. */
 export function stampOf(version: number, place: number): number {
   const places = placesIn(version);
   return version + Math.min(place, places - 1) / places;
@@ -24,22 +24,22 @@ export function placeOf(stamp: number): number {
   return (stamp - version) * placesIn(version);
 }
 
-interface Programs {
+interface SystemKeyspace {
   readonly revision: number;
   has(key: string): boolean;
 }
 
-/** Hands out the stamps. Without an index all are whole, and snapshots need not store a place. */
+/** Hands out the stamps. Without a search index they are integers, and snapshots need not store a place. */
 export class WriteOrder {
-  programs: () => Programs | null = () => null;
+  programs: () => SystemKeyspace | null = () => null;
   #entry = -1;
   #place = 0;
-  /** The programs in which it has last looked for indexes. */
-  #seen: Programs | null = null;
+  /** The system keyspace and its revision at the time when `#hasIndexes` was computed. */
+  #seen: SystemKeyspace | null = null;
   #seenRevision = 0;
   #hasIndexes = false;
 
-  /** Another dataset is loaded, which may come to the last entry again. */
+  /** Called when another dataset is loaded, after which the last entry may be applied again. */
   reset(): void {
     this.#entry = -1;
     this.#seen = null;
