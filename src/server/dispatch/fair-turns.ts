@@ -30,9 +30,9 @@ export class FairTurns implements Scheduler<Session> {
   /** The entry whose commit is being timed, and since when. */
   #timed: LogIndex = NO_INDEX;
   #timedFrom = 0;
-  /** The time since then in which there was nothing to admit or apply. */
+  /** The time since then in which the leader had nothing to admit or apply. */
   #idle = 0;
-  /** As of the last check: nothing was left to apply, and the applier's total time. */
+  /** Whether all was applied at the last check, when that was, and the applier's total time until then. */
   #isCaughtUp = false;
   #checkedAt = 0;
   #applyTime = 0;
@@ -41,7 +41,7 @@ export class FairTurns implements Scheduler<Session> {
   constructor(host: FairTurnsHost) {
     this.#host = host;
     host.events.turnEnded.add((replica) => {
-      if (this.#timed !== NO_INDEX) this.#followCommit(replica);
+      if (this.#timed !== NO_INDEX) this.#trackCommit(replica);
     });
     host.events.leadershipChanged.add(() => {
       this.#timed = NO_INDEX;
@@ -64,7 +64,7 @@ export class FairTurns implements Scheduler<Session> {
       replica.applyCost.entryMicroseconds +
       bytes / Math.max(1, count) / ENTRY_BYTES_PER_MICROSECOND;
     const all = this.#backlog.microseconds / Math.max(entryCost, cost);
-    // It may use the room that the others leave.
+    // A client may also use the part of the backlog that the others leave free.
     const window = Math.floor(Math.max(MIN_WINDOW, all / senders, all - count + session.pending));
     this.#noteProgress(replica);
     if (window > session.pending) this.#timeNextEntry(replica);
@@ -108,7 +108,7 @@ export class FairTurns implements Scheduler<Session> {
     this.#applyTime = applyCost.totalMicroseconds;
   }
 
-  #followCommit(replica: Replica): void {
+  #trackCommit(replica: Replica): void {
     const { raft, applyCost } = replica;
     const now = this.now();
     if (this.#isCaughtUp && this.#postponed.length === 0)

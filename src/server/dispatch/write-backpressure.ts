@@ -7,19 +7,19 @@ interface BackpressureHost extends Pick<Shared, 'node' | 'settings' | 'events' |
 }
 
 /**
- * Back-pressure: while more than `raft.max-uncommitted-size` bytes are proposed and not applied,
- * or eviction, snapshots or indexes cannot keep up, clients' writes wait, and so do the commands behind them.
- * Nothing is dropped, the clients' sockets fill up; clients that do not write notice nothing.
+ * Makes clients' writes wait, with the commands behind them, while more than `raft.max-uncommitted-size`
+ * bytes are proposed and not applied, or while eviction, snapshots or indexes cannot keep up. Nothing is
+ * dropped: the writers' sockets fill up, and clients that do not write notice nothing.
  */
 export class WriteBackpressure {
   readonly #server: BackpressureHost;
   #isFull = false;
-  /** Set while search indexes lag behind the applied writes. */
+  /** Whether search indexes lag behind the applied writes. */
   awaitsIndexes = false;
 
   constructor(server: BackpressureHost) {
     this.#server = server;
-    server.events.turnEnded.add(() => this.#relax());
+    server.events.turnEnded.add(() => this.#resumeIfDrained());
   }
 
   /** Whether writes must wait. */
@@ -36,12 +36,12 @@ export class WriteBackpressure {
     },
   };
 
-  /** Entries were applied or given up: with enough room, writes go on in order. */
-  #relax(): void {
+  /** Resumes the waiting writes, in order, once the backlog has fallen to half its limit. */
+  #resumeIfDrained(): void {
     const { facts } = this.#server;
     facts.evictor.advance();
     if (!this.#isFull) return;
-    // Without disk space they would wait for long; a retry refuses them.
+    // On a full disk the writes would wait for long, so they are woken and then refused.
     if (facts.logRefusal === null && (this.#isAbove(1 / 2) || facts.awaitsEviction)) return;
     this.#isFull = false;
     this.#server.waiting.wake('backpressure');

@@ -39,7 +39,6 @@ export interface MemberFiles {
 /** Milliseconds between checks whether a full disk has space again. */
 const SPACE_RETRY_MS = 1000;
 
-/** A member's identity. */
 export type Identity = Required<Pick<CreateOptions, 'clusterId' | 'nodeId' | 'secret'>> &
   Pick<CreateOptions, 'contentVersion'>;
 
@@ -65,7 +64,7 @@ export class NodeFiles {
     this.#events = setup.events;
   }
 
-  /** `raft.log-filename ""`: nothing is kept on disk. */
+  /** Whether `raft.log-filename` is empty, so that nothing is kept on disk. */
   get isInMemory(): boolean {
     return this.#settings.raftLogFilename === '';
   }
@@ -78,20 +77,19 @@ export class NodeFiles {
       : `${dir}/${raftLogFilename}`;
   }
 
-  /** The folder of log and snapshot. */
   get #folder(): string {
     return folderOf(this.path);
   }
 
   get markers(): Markers {
-    return new Markers(this.#doors.files, this.#folder, this.path);
+    return new Markers(this.#storage.files, this.#folder, this.path);
   }
 
   get #snapshotPath(): string {
     return `${this.path}.image`;
   }
 
-  get #doors(): { readonly files: Files; readonly snapshots: SnapshotStores } {
+  get #storage(): { readonly files: Files; readonly snapshots: SnapshotStores } {
     if (!this.isInMemory) return this.#world;
     const later = (callback: () => void): void => {
       this.#world.timers.after(0, callback);
@@ -102,7 +100,7 @@ export class NodeFiles {
 
   get #logOptions(): LogOptions {
     return {
-      files: this.#doors.files,
+      files: this.#storage.files,
       path: this.path,
       fsync: this.#settings.raftLogFsync && !this.isInMemory,
       microseconds: () => this.#world.clock.microseconds(),
@@ -114,7 +112,7 @@ export class NodeFiles {
     };
   }
 
-  /** Takes over what an earlier process left; null: no member's files. */
+  /** Opens the log and snapshot that an earlier process left. `found` is null if they are no member's. */
   look(done: (error: Error | null, found: MemberFiles | null) => void): void {
     if (this.isInMemory) {
       this.#logger.warning(
@@ -172,7 +170,7 @@ export class NodeFiles {
     else snapshots.check(disk.path, open);
   }
 
-  /** Opening a store needs some space; on a full disk, waits for it. */
+  /** Opens the snapshot store. That needs some free space, so on a full disk this retries until there is. */
   #openDisk(disk: SnapshotDisk, done: (error: Error | null) => void): void {
     disk.open((error) => {
       if (error === null || !isForLackOfSpace(error)) {
@@ -185,11 +183,11 @@ export class NodeFiles {
   }
 
   #newStart(): RepairingStart {
-    const options = { ...this.#logOptions, files: this.#doors.files };
+    const options = { ...this.#logOptions, files: this.#storage.files };
     return new RepairingStart(options, this.#world.process.bootId);
   }
 
-  /** `damage`: why the snapshot cannot be read. */
+  /** Opens the log and matches it with the snapshot. `damage` says why the snapshot cannot be read, if so. */
   #take(disk: SnapshotDisk, damage: string | null): MemberFiles | null {
     const start = this.#newStart();
     start.damage = damage;
@@ -205,7 +203,7 @@ export class NodeFiles {
     return log === null ? null : this.#member(log, disk, start);
   }
 
-  /** The log that continues from the snapshot. */
+  /** Returns a log that continues from the snapshot, replacing `log` if need be, or null for a non-member. */
   #matched(log: Log | null, disk: SnapshotDisk, start: RepairingStart): Log | null {
     const found: LogFound | null =
       log === null
@@ -251,9 +249,9 @@ export class NodeFiles {
     }
   }
 
-  /** Null: it is the remnant of a cluster that never began. */
+  /** Returns the log, or deletes it and returns null if it is left over from an interrupted bootstrap. */
   #checked(log: Log, start: RepairingStart): Log | null {
-    const { files } = this.#doors;
+    const { files } = this.#storage;
     const isBlank = log.lastIndex === 0 && start.floor === null;
     for (const note of log.recovered.notes) this.#logger.warning(note);
     if (isBlank && log.hardState.term === 1 && log.hardState.vote === log.nodeId) {
@@ -288,9 +286,9 @@ export class NodeFiles {
     return { log, disk, replaceLog, findings: this.isInMemory ? null : opening.finish(log) };
   }
 
-  /** Before the log goes: a mark without its log makes the next start fetch that log again. */
+  /** Must run before the log is removed: a mark without its log makes the next start fetch that log. */
   #removeMark(): void {
-    const { files } = this.#doors;
+    const { files } = this.#storage;
     if (files.exists(historyPath(this.path))) files.remove(historyPath(this.path));
     if (!files.exists(markPath(this.path))) return;
     files.remove(markPath(this.path));
@@ -303,7 +301,7 @@ export class NodeFiles {
 
   /** Throws if a new member's files cannot be created. */
   probe(): void {
-    const { files } = this.#doors;
+    const { files } = this.#storage;
     if (logExists(files, this.path)) throw new Error(`${this.path} already exists`);
     const trial = `${this.path}.trial`;
     files.open(trial, { create: true }).close();
@@ -313,13 +311,13 @@ export class NodeFiles {
   /** Creates a new member's files. A leftover snapshot without a log is moved aside. */
   create(identity: Identity, hardState: LogStart['hardState']): MemberFiles {
     this.probe();
-    const { files, snapshots } = this.#doors;
+    const { files, snapshots } = this.#storage;
     const disk = new SnapshotDisk(snapshots, this.#snapshotPath);
     this.#disk = disk;
     if (!this.isInMemory && disk.exists) {
       const aside = `${disk.path}.${this.#world.clock.wall()}.bak`;
       files.rename(disk.path, aside);
-      // Must be durable before the log exists, or it would be taken for the snapshot of that log.
+      // The rename must be durable before the log exists, or the snapshot would be taken for that log's.
       files.syncDirectory(this.#folder);
       this.#logger.warning(`Moved a snapshot without a log to ${aside}`);
     }
@@ -330,7 +328,7 @@ export class NodeFiles {
 
   /** Deletes log and snapshot, the log first as in {@link archive}. The log must be closed. */
   destroy(done: (error: Error | null) => void): void {
-    const { files, snapshots } = this.#doors;
+    const { files, snapshots } = this.#storage;
     const damaged = new DamagedFiles(files, this.path);
     try {
       this.#removeMark();

@@ -4,26 +4,26 @@ import { isAudited } from './audit.ts';
 import { isExec } from './carried.ts';
 import { Distribution } from './distribution.ts';
 
-/** So many calls are measured; then, of short ones, one in {@link ONE_IN}. */
+/** The first calls of a command are all measured; after that, one in {@link ONE_IN} of the short ones. */
 const FIRST_CALLS = 256;
 const ONE_IN = 64;
-/** This is assumed of a command that can be slow and has not run yet. */
+/** The time assumed for a command that can be slow and has not run yet. */
 const UNKNOWN_MICROSECONDS = 250;
 /** The recent time of a command is averaged over about so many calls. */
 const RECENT_CALLS = 32;
 
 /** What is known about the calls of one command. */
 export class CommandTime {
-  /** It does little for each of its arguments, so with few of them it cannot take long. */
+  /** Whether the command does little for each argument, so that with few of them it cannot take long. */
   readonly isFast: boolean;
-  /** It runs the steps of a transaction. */
+  /** Whether the command runs the steps of a transaction. */
   readonly isExec: boolean;
-  /** It enters the timeline. */
+  /** Whether the command is administrative, and so is recorded in the timeline of events. */
   readonly isAudited: boolean;
   calls = 0;
   /** Calls that were answered with an error. */
   failed = 0;
-  /** Refused before they ran. */
+  /** Calls that were refused before they ran. */
   rejected = 0;
   #microseconds = 0;
   #distribution: Distribution | null = null;
@@ -40,7 +40,7 @@ export class CommandTime {
     this.isFast = isCheap && !this.isAudited;
   }
 
-  /** Whether this call need not be measured: it is as long as others. */
+  /** Whether this call is left out of the sample, and assumed to take as long as a measured one. */
   get isTypical(): boolean {
     return this.calls > FIRST_CALLS && (this.calls & (ONE_IN - 1)) !== 0;
   }
@@ -56,7 +56,7 @@ export class CommandTime {
     this.#settle(isDistributed);
   }
 
-  /** Calls that were not measured count as the one that was. */
+  /** Adds the calls that were not measured to the totals, with the time of the last one that was. */
   #settle(isDistributed: boolean): void {
     this.#microseconds += this.#last * this.#unmeasured;
     if (isDistributed) {
@@ -66,7 +66,6 @@ export class CommandTime {
     this.#unmeasured = 0;
   }
 
-  /** Microseconds of all calls. */
   get total(): number {
     return this.#microseconds + this.#last * this.#unmeasured;
   }
@@ -79,7 +78,7 @@ export class CommandTime {
       : Math.max(this.total / this.calls, this.#recent);
   }
 
-  /** Null: there is none. */
+  /** Returns the latency histogram, or null if no call has been tracked. */
   distribution(): Distribution | null {
     if (this.#unmeasured > 0) this.#settle(this.#distribution !== null);
     return this.#distribution;

@@ -6,43 +6,43 @@ import type { UpTo } from '../../commands/observer.ts';
  */
 const STEPS = 128;
 const STEP_BITS = 7;
-/** Longer durations, in nanoseconds, count as this. */
+/** Longer durations are capped at this many nanoseconds. */
 const LONGEST: number = 2 ** 30 - 1;
-const SLOTS: number = (31 - STEP_BITS) * STEPS;
-/** The first border that is shown: about a microsecond. */
-const FIRST_BORDER = 1024;
+const BUCKETS: number = (31 - STEP_BITS) * STEPS;
+/** The lowest bucket boundary that is reported, in nanoseconds. */
+const FIRST_BOUNDARY = 1024;
 
-/** How many durations were how long. */
+/** A histogram of durations, with logarithmic buckets. */
 export class Distribution {
-  readonly #counts = new Float64Array(SLOTS);
+  readonly #counts = new Float64Array(BUCKETS);
   #total = 0;
 
   add(microseconds: number, count: number): void {
-    const slot = slotOf(Math.min(LONGEST, Math.max(0, Math.round(microseconds * 1000))));
-    this.#counts[slot] = (this.#counts[slot] as number) + count;
+    const bucket = bucketOf(Math.min(LONGEST, Math.max(0, Math.round(microseconds * 1000))));
+    this.#counts[bucket] = (this.#counts[bucket] as number) + count;
     this.#total += count;
   }
 
-  /** The microseconds within which this part of the calls, in percent, was done. */
+  /** Returns the microseconds within which this percentage of the calls finished. */
   percentile(percent: number): number {
     const wanted = Math.max(1, Math.round((percent / 100) * this.#total));
     let count = 0;
-    for (let slot = 0; slot < SLOTS; slot++) {
-      count += this.#counts[slot] as number;
-      if (count >= wanted) return endOf(slot) / 1000;
+    for (let bucket = 0; bucket < BUCKETS; bucket++) {
+      count += this.#counts[bucket] as number;
+      if (count >= wanted) return endOf(bucket) / 1000;
     }
     return 0;
   }
 
-  /** Up to each power of two; borders that add nothing are left out. */
+  /** Returns the number of calls up to each power of two. Boundaries that add no call are left out. */
   cumulative(): UpTo[] {
     const rows: UpTo[] = [];
     let count = 0;
-    let slot = 0;
+    let bucket = 0;
     let shown = 0;
-    for (let border = FIRST_BORDER; shown < this.#total; border *= 2) {
-      const last = border > LONGEST ? SLOTS - 1 : slotOf(border);
-      while (slot <= last) count += this.#counts[slot++] as number;
+    for (let boundary = FIRST_BOUNDARY; shown < this.#total; boundary *= 2) {
+      const last = boundary > LONGEST ? BUCKETS - 1 : bucketOf(boundary);
+      while (bucket <= last) count += this.#counts[bucket++] as number;
       if (count === shown) continue;
       rows.push([Math.floor(endOf(last) / 1000), count]);
       shown = count;
@@ -51,13 +51,13 @@ export class Distribution {
   }
 }
 
-function slotOf(nanoseconds: number): number {
+function bucketOf(nanoseconds: number): number {
   const shift = Math.max(0, 31 - STEP_BITS - Math.clz32(nanoseconds));
   return shift * STEPS + (nanoseconds >>> shift);
 }
 
-/** The longest duration that counts in this slot. */
-function endOf(slot: number): number {
-  const shift = Math.max(0, Math.floor(slot / STEPS) - 1);
-  return (slot - shift * STEPS + 1) * 2 ** shift - 1;
+/** Returns the longest duration that falls in this bucket. */
+function endOf(bucket: number): number {
+  const shift = Math.max(0, Math.floor(bucket / STEPS) - 1);
+  return (bucket - shift * STEPS + 1) * 2 ** shift - 1;
 }

@@ -8,16 +8,16 @@ export type Caller = Pick<PendingReply, 'session' | 'command' | 'observation' | 
 
 /** The dataset command that runs on this node now: whose it is, and how far it has come. */
 export class Execution {
-  /** Null: nothing runs, or no client of this node waits for it. */
+  /** The caller, or null if nothing runs or no client of this node waits for the command. */
   pending: Caller | null = null;
   observation = 0;
-  /** Its log entry; 0 for a read. */
+  /** The command's log index, or 0 for a read. */
   index = 0;
-  /** This node had the entry before it started. */
+  /** Whether the entry was already in the log when this node started. */
   isReplay = false;
   /** Steps of the transaction begun so far; -1 outside a transaction. */
   steps = -1;
-  /** What a script has called last, until that returns. */
+  /** The command that a script is calling, until it returns. */
   scriptCommand: DataCommand | LocalCommand | null = null;
   scriptArgs: Args | null = null;
   #commands: readonly Args[] | null = null;

@@ -19,12 +19,12 @@ const RARE_REPLY_BYTES = 1048576;
 export class LargeCommands {
   readonly requests: CommandLog;
   readonly replies: CommandLog;
-  /** Otherwise the arguments of a large reply may have to be rebuilt from the parsed request. */
+  /** Whether all commands keep their arguments. Otherwise the log may rebuild them from the request. */
   needsArguments = false;
   #requestBytes = 0;
   #replyBytes = 0;
   readonly #clock: World['clock'];
-  /** The number of each session's last logged request: a held command is dispatched again. */
+  /** The number of each session's last logged request, so that a retried command is logged once. */
   readonly #logged: WeakMap<Session, number> = new WeakMap();
 
   constructor(config: Config, clock: World['clock']) {
@@ -60,7 +60,7 @@ export class LargeCommands {
       this.#add(this.replies, session, bytes, excerptOf(args));
   }
 
-  /** A reply that was pending has been written. */
+  /** Logs a pending command whose reply has now been written, if the reply is large. */
   replied(pending: PendingReply, bytes: number): void {
     if (bytes < this.#replyBytes) return;
     const { session, command } = pending;

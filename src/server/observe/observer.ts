@@ -28,10 +28,10 @@ import { ScriptLog } from './script-log.ts';
 import { excerptOf, shortened, transactionOf, withoutSecrets } from './words.ts';
 
 const NOT_MEASURED = -1;
-/** If shorter commands than this, in microseconds, are slow, every command is measured. */
+/** If the slow log's threshold is below this many microseconds, every command is measured. */
 const SHORTEST_SLOW = 1000;
 
-/** Slow commands of one script or transaction that are kept, at least: the last ones. */
+/** At least this many slow commands of one script or transaction are kept, the latest ones. */
 const MAX_SLOW_INSIDE = 1024;
 
 type Runnable = DataCommand | LocalCommand;
@@ -69,20 +69,20 @@ export class Observer implements Stopwatch, LocalObserver {
   /** Values that UNLINK or an asynchronous flush has left to the garbage collector. */
   lazilyFreed = 0;
   hasUsedLua = false;
-  /** Gets each administrative command that was accepted, and who sent it. */
+  /** Called with each administrative command that was accepted, and who sent it. */
   onAudit: (text: string, author: string) => void = () => {};
-  /** Such a command has just run, and {@link explain} brings its arguments. */
+  /** The audited command that has just run. {@link explain} then brings its arguments. */
   #audited: { readonly name: string; readonly isSlow: boolean } | null = null;
   readonly #host: ObserverHost;
   readonly #world: World;
   readonly #scriptLog: ScriptLog;
   #slowInside: SlowInside[] = [];
-  /** Microseconds from which on a command enters the slow log, or is a delay. */
+  /** The thresholds of the slow log and the latency monitor, in microseconds. */
   #slowFrom = Number.POSITIVE_INFINITY;
   #delayedFrom = Number.POSITIVE_INFINITY;
   #isDistributed = true;
   #times: Map<Runnable, CommandTime> = new Map();
-  /** The command looked up last: mostly, the next one is the same. */
+  /** Caches the last lookup in `#times`, because the next command is mostly the same. */
   #command: Runnable | null = null;
   #time: CommandTime | null = null;
   #microseconds = 0;
@@ -108,7 +108,7 @@ export class Observer implements Stopwatch, LocalObserver {
     return [settings.slowlogEntryMaxArgc, settings.slowlogEntryMaxStringLen];
   }
 
-  /** Settings are looked up by name, which takes too long for every command. */
+  /** Caches the settings, because looking them up by name for every command takes too long. */
   #configure(settings: Settings): void {
     const { slowlogLogSlowerThan: slow, latencyMonitorThreshold: delayed } = settings;
     this.#slowFrom = slow < 0 ? Number.POSITIVE_INFINITY : slow;
@@ -170,7 +170,7 @@ export class Observer implements Stopwatch, LocalObserver {
     if (replica !== null) replica.keyspace.accesses.isSuspended = isSuspended;
   }
 
-  /** Reading the clock twice would cost a SET of a pipeline 3 % of its time. */
+  /** Most calls of fast commands are not timed: reading the clock twice would cost a pipelined SET 3 %. */
   start(command: Runnable, isSmall: boolean): number {
     const { execution } = this;
     const time = this.#of(command);
@@ -316,7 +316,7 @@ export class Observer implements Stopwatch, LocalObserver {
       ? transactionOf(transaction, ...this.#kept)
       : shortened(withoutSecrets(args), ...this.#kept);
     const head = isPart(args.string(0)) ? decodeHead(args.string(1)) : null;
-    // A ping is no client's command, and a batch is no client's transaction.
+    // A cross-group read without steps is an internal probe, and a batch is a pipeline, not a transaction.
     if (head?.call === 'read' && words.length === 1) return;
     if (head?.isBatch === true) words[0] = 'PIPELINE';
     this.#logSlow(words, this.#microseconds, session);
@@ -340,7 +340,7 @@ export class Observer implements Stopwatch, LocalObserver {
     });
   }
 
-  /** Another node has run the command for a client here, and this node never will. `took`: in ms. */
+  /** Counts a command that ran on another node for a client here, and never runs here. `took` is in ms. */
   ranElsewhere(command: Runnable, took: number, hasFailed: boolean): void {
     const time = this.#of(command);
     time.calls++;
@@ -354,7 +354,7 @@ export class Observer implements Stopwatch, LocalObserver {
     this.#logSlow(event.words, event.microseconds, session);
   }
 
-  /** It does not run: because its arguments make no sense, which counts as a failed call, or at all. */
+  /** Counts a command that does not run: as failed if its arguments are invalid, otherwise as rejected. */
   refuse(command: Runnable, isMisread: boolean): void {
     const time = this.#of(command);
     if (!isMisread) {
@@ -366,7 +366,7 @@ export class Observer implements Stopwatch, LocalObserver {
     time.skip();
   }
 
-  /** By name, in the order in which they first ran. */
+  /** Yields the statistics of each command that was called or rejected, in the order of first use. */
   *commands(): Iterable<readonly [name: string, time: CommandTime]> {
     for (const [{ name }, time] of this.#times) {
       if (time.calls + time.rejected > 0) yield [name, time];
@@ -382,7 +382,7 @@ export class Observer implements Stopwatch, LocalObserver {
     return times;
   }
 
-  /** CONFIG RESETSTAT: the slow log and the delays have commands of their own for that. */
+  /** Implements CONFIG RESETSTAT. The slow log and the latency monitor have reset commands of their own. */
   reset(): void {
     this.lazilyFreed = 0;
     this.#times = new Map();

@@ -5,22 +5,22 @@ import { REPLY_OF_READ, REPLY_OF_WRITE } from './reply-state.ts';
 import type { Session } from './session.ts';
 
 /**
- * Files this process opens besides its clients: up to a thousand for the snapshot, then the log and
- * other nodes. It cannot go on if it cannot open a file. With a small limit, half of it must do.
+ * File descriptors kept from clients: up to a thousand for the snapshot, the rest for the log and other
+ * nodes. The process cannot go on if it cannot open a file. Under a small limit, it keeps half of them.
  */
 const OWN_FILES = 1100;
 
-/** Places beyond `maxclients`, for other nodes and for administration. */
+/** Connections allowed beyond `maxclients`, for other nodes and for administration. */
 const RESERVED_PLACES = 32;
 /**
- * Calls of {@link Clients.closeGuests} after which a guest must go: half a minute, enough to type a
- * password. Not by the clock, because a guest's input may wait while this process is busy.
+ * A provisional client is closed after this many calls of {@link Clients.closeGuests}: half a minute, enough
+ * to type a password. The clock is not used, because the client's input may wait while this process is busy.
  */
-const GUEST_ROUNDS = 300;
-/** In ms. `timeout` is in whole seconds. */
+const PROVISIONAL_TICKS = 300;
+/** Milliseconds between checks for idle clients. That is enough, since `timeout` is in whole seconds. */
 const IDLE_CHECK_INTERVAL = 1000;
 
-/** The kind of place a new connection gets. */
+/** Whether a new connection fits within `maxclients`, only among the reserved ones, or not at all. */
 export type Place = 'regular' | 'reserved' | 'none';
 
 /**
@@ -35,9 +35,9 @@ export function clientIdBase(runId: string): number {
 /**
  * The open client connections of this node.
  *
- * Guests have no right to their place yet: they have not logged in, or are beyond `maxclients`.
- * They have limited time, and less if others need the place: the oldest goes first. So a client
- * that knows the password gets in, however many there are that do not.
+ * A client is *provisional* while it is unauthenticated or beyond `maxclients`. It is closed after a time
+ * limit, or earlier, oldest first, if a new connection needs its place. So a client that knows the password
+ * gets in, however many there are that do not.
  */
 export class Clients {
   /** The sessions of the clients whose commands other nodes proxy to this one. */
@@ -48,13 +48,13 @@ export class Clients {
   /** Most clients the system allows, whatever `maxclients` says. */
   readonly possible: number;
   readonly #connections: Map<number, Connection> = new Map();
-  /** In regular places, strangers when they connected, with the round they came in; oldest first. */
-  readonly #strangers: Map<Connection, number> = new Map();
-  /** In reserved places. */
+  /** Clients within `maxclients` that were unauthenticated, oldest first, with the tick when that began. */
+  readonly #unauthenticated: Map<Connection, number> = new Map();
+  /** Clients beyond `maxclients`, oldest first, with the tick when they connected. */
   readonly #surplus: Map<Connection, number> = new Map();
   readonly #active: Set<Connection> = new Set();
   readonly #engaged: Set<Connection> = new Set();
-  #round = 0;
+  #tick = 0;
   #nextIdleCheck = 0;
   /** Clients closed because of `maxmemory-clients`. */
   evicted = 0;
@@ -76,35 +76,35 @@ export class Clients {
     return this.#connections.size;
   }
 
-  /** Finds a place for a new connection; an older guest may have to leave for it. */
+  /** Finds a place for a new connection, and may close the oldest provisional client to get one. */
   makePlace(maxClients: number): Place {
     const places = Math.min(maxClients, this.possible);
-    if (this.count >= places) this.#closeOldest(this.#strangers);
+    if (this.count >= places) this.#closeOldest(this.#unauthenticated);
     if (this.count < places) return 'regular';
-    const hasRoom = this.#surplus.size < RESERVED_PLACES || this.#closeOldest(this.#surplus);
-    return hasRoom ? 'reserved' : 'none';
+    const fits = this.#surplus.size < RESERVED_PLACES || this.#closeOldest(this.#surplus);
+    return fits ? 'reserved' : 'none';
   }
 
   add(connection: Connection): void {
     const { session } = connection;
     this.#connections.set(session.id, connection);
     this.activate(connection);
-    if (session.isSurplus) this.#surplus.set(connection, this.#round);
-    else if (connection.isStranger) this.#strangers.set(connection, this.#round);
+    if (session.isSurplus) this.#surplus.set(connection, this.#tick);
+    else if (connection.isStranger) this.#unauthenticated.set(connection, this.#tick);
   }
 
-  /** It is a guest again, whose time begins now. */
+  /** The client is unauthenticated again, so its time limit for logging in starts over. */
   loggedOut(connection: Connection): void {
-    this.#strangers.delete(connection);
+    this.#unauthenticated.delete(connection);
     const { id, isSurplus } = connection.session;
-    if (!isSurplus && this.#connections.has(id)) this.#strangers.set(connection, this.#round);
+    if (!isSurplus && this.#connections.has(id)) this.#unauthenticated.set(connection, this.#tick);
   }
 
   remove(connection: Connection): void {
     this.#connections.delete(connection.session.id);
     this.#active.delete(connection);
     this.#engaged.delete(connection);
-    this.#strangers.delete(connection);
+    this.#unauthenticated.delete(connection);
     this.#surplus.delete(connection);
   }
 
@@ -112,7 +112,7 @@ export class Clients {
     return this.#connections.get(id);
   }
 
-  /** By the id that clients know. */
+  /** Finds a connection by its CLIENT ID, whereas {@link get} takes the session id. */
   find(clientId: number): Connection | undefined {
     return this.#connections.get(clientId - this.#idBase);
   }
@@ -121,17 +121,17 @@ export class Clients {
     return this.#connections.values();
   }
 
-  /** Those that may have bytes in a buffer. Periodic checks skip the others, which may be thousands. */
+  /** Returns the connections that may have buffered bytes. Periodic checks skip the thousands of others. */
   active(): IterableIterator<Connection> {
     return this.#active.values();
   }
 
-  /** The active ones, and those that wait, subscribe or watch keys. */
+  /** Returns the active connections, and those that wait, subscribe or watch keys. */
   engaged(): IterableIterator<Connection> {
     return this.#engaged.values();
   }
 
-  /** It has input or output. */
+  /** Marks a connection as having input or output. */
   activate(connection: Connection): void {
     connection.isActive = true;
     if (!this.#connections.has(connection.session.id)) return;
@@ -157,7 +157,7 @@ export class Clients {
     return connection !== undefined;
   }
 
-  /** Closes connections that were idle for `seconds`; 0: none. */
+  /** Closes connections that were idle for `seconds`, unless that is 0. */
   closeIdle(seconds: number): void {
     if (seconds === 0) return;
     const now = this.#world.clock.monotonic();
@@ -173,39 +173,39 @@ export class Clients {
     }
   }
 
-  /** Called ten times a second: closes guests whose time is up. */
+  /** Closes provisional clients whose time is up. It is called ten times a second. */
   closeGuests(maxClients: number): void {
-    this.#round++;
+    this.#tick++;
     for (const [connection, since] of this.#surplus) {
       if (this.count > Math.min(maxClients, this.possible)) break;
-      // Others have left: it is now a regular client.
+      // Other clients have left, so this one now fits within `maxclients`.
       this.#surplus.delete(connection);
       connection.session.isSurplus = false;
-      if (connection.isStranger) this.#strangers.set(connection, since);
+      if (connection.isStranger) this.#unauthenticated.set(connection, since);
     }
-    for (const guests of [this.#strangers, this.#surplus]) {
-      for (const [connection, since] of guests) {
-        if (this.#round - since < GUEST_ROUNDS) break;
+    for (const clients of [this.#unauthenticated, this.#surplus]) {
+      for (const [connection, since] of clients) {
+        if (this.#tick - since < PROVISIONAL_TICKS) break;
         const { session } = connection;
         if (!session.isSurplus && connection.mayStayStranger) continue;
-        if (isGuest(connection)) this.#turnOut(connection, 'timed out');
-        else if (!session.isSurplus) guests.delete(connection);
+        if (isProvisional(connection)) this.#disconnect(connection, 'timed out');
+        else if (!session.isSurplus) clients.delete(connection);
       }
     }
   }
 
-  #closeOldest(guests: Map<Connection, number>): boolean {
-    for (const connection of guests.keys()) {
-      if (isGuest(connection)) {
-        this.#turnOut(connection, 'its connection slot is needed');
+  #closeOldest(clients: Map<Connection, number>): boolean {
+    for (const connection of clients.keys()) {
+      if (isProvisional(connection)) {
+        this.#disconnect(connection, 'its connection slot is needed');
         return true;
       }
-      if (!connection.session.isSurplus) guests.delete(connection);
+      if (!connection.session.isSurplus) clients.delete(connection);
     }
     return false;
   }
 
-  #turnOut(connection: Connection, why: string): void {
+  #disconnect(connection: Connection, why: string): void {
     const { session, socket } = connection;
     const what = connection.isStranger ? 'has not logged in' : 'exceeds maxclients';
     const { host, port } = socket.remote;
@@ -248,7 +248,7 @@ export class Clients {
     }
   }
 
-  /** Of all connections, or only of the one with this id. */
+  /** Describes all connections for CLIENT LIST, or only the one with this CLIENT ID. */
   facts(id?: number): ClientFacts[] {
     const now = this.#world.clock.monotonic();
     const chosen = id === undefined ? [...this.all()] : [this.find(id) ?? []].flat();
@@ -285,8 +285,8 @@ export class Clients {
   }
 }
 
-/** A logged-in client that is being served is no guest, whatever its place. */
-function isGuest({ session, isStranger }: Connection): boolean {
+/** A logged-in client with unanswered commands is not provisional, even beyond `maxclients`. */
+function isProvisional({ session, isStranger }: Connection): boolean {
   return (session.isSurplus && session.pending === 0) || isStranger;
 }
 

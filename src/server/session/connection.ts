@@ -25,7 +25,7 @@ import { EARLIER_COMMANDS } from './wait.ts';
 
 export type ConnectionHost = HostOf<Connection>;
 
-/** Milliseconds for which the commands of a client that has reset its connection may stand still. */
+/** After a client has reset its connection, its remaining commands may stall for this many milliseconds. */
 const MAX_LINGER = 10_000;
 /** After a longer read, more of the same client's input may follow in this turn. */
 const SHORT_READ_BYTES = 4096;
@@ -39,7 +39,7 @@ export interface Upgraded {
 
 /** The port that a client came to. */
 export interface ClientPort {
-  /** Clients must encrypt before they can say anything. */
+  /** Whether clients must complete a TLS handshake before they send a command. */
   readonly tls: boolean;
   readonly handler: PortHandler;
 }
@@ -56,23 +56,23 @@ export class Connection implements Transport, SocketEvents {
   readonly session: Session;
   readonly connectedAt: MonotonicMs;
   lastInteraction: MonotonicMs;
-  /** Its buffers are being watched. Set by `Clients`. */
+  /** Whether periodic checks watch this connection's buffers. `Clients` sets it. */
   isActive = false;
   netInput = 0;
   netOutput = 0;
   readonly #host: ConnectionHost;
-  /** Null: no command is renamed on this port. */
+  /** The renamed commands of this port, or null if there are none. */
   readonly #renames: Renames | null;
   readonly #parser: CommandParser;
   readonly #args = new Args();
-  /** Is not logged in though a password is required. */
+  /** Whether the tighter limits for unauthenticated clients apply. */
   #strict: boolean;
-  /** Arriving commands are kept until {@link proceed}. */
+  /** While this is set, arriving commands are only buffered, until {@link proceed}. */
   #waits = false;
   /** The socket is not read: enough has arrived that cannot be processed yet. */
   #paused = false;
   #closed = false;
-  /** A command that waits for a leader: later ones wait as well. */
+  /** The command that is in the waiting list. Later commands wait behind it. */
   #held: Args | null = null;
   /** Set when the connection has become a peer's link, which gets its bytes. */
   #upgraded: Upgraded | null = null;
@@ -80,7 +80,7 @@ export class Connection implements Transport, SocketEvents {
   /** The client sends no more, but waits for the remaining replies. */
   #inputEnded = false;
   #overSoftLimitSince: MonotonicMs | null = null;
-  /** Set while the socket is closed, and commands that had arrived still run. */
+  /** This timer is set while the socket is closed but commands that had arrived still run. */
   #linger: Timer | null = null;
 
   constructor(host: ConnectionHost, socket: Socket, port: ClientPort) {
@@ -106,7 +106,7 @@ export class Connection implements Transport, SocketEvents {
     return this.#strict ? unauthenticatedLimits(limits) : limits;
   }
 
-  /** The settings have changed. */
+  /** Applies changed settings. */
   reconfigure(): void {
     this.session.updateMode();
     this.#parser.limits = this.#limits();
@@ -130,15 +130,15 @@ export class Connection implements Transport, SocketEvents {
   }
 
   /**
-   * Has not shown yet that it may come in. Where no password is needed, a certificate may be, and it is
-   * not known before both sides have agreed on encryption.
+   * Whether the client is unauthenticated. Even without a password it may need a certificate, so on a TLS
+   * port it is unauthenticated until the handshake is complete.
    */
   get isStranger(): boolean {
     const { authenticated, isSecure } = this.session;
     return !authenticated || (this.#mustEncrypt && !isSecure);
   }
 
-  /** Need not log in for what it may ask. */
+  /** Whether the client may stay unauthenticated, because its port has commands that need no login. */
   get mayStayStranger(): boolean {
     return this.session.port.answersStrangers;
   }
@@ -185,8 +185,8 @@ export class Connection implements Transport, SocketEvents {
     const { session } = this;
     const mark = this.#host.world.meter?.beginInput(this.#parser.buffered);
     session.repeatable = null;
-    // It may have logged in since, if the directory was asked.
-    this.#followLogin();
+    // The client may have logged in meanwhile, since LDAP answers asynchronously.
+    this.#updateLoginLimits();
     while (!session.closing && !this.#waits && this.#upgraded === null && !this.#closed) {
       if (this.#isFull()) {
         this.#waits = true;
@@ -207,7 +207,7 @@ export class Connection implements Transport, SocketEvents {
       if (this.#renames === null) this.#host.dispatch(session, this.#args);
       else this.#dispatchRenamed(this.#renames);
       this.#inDispatch = false;
-      this.#followLogin();
+      this.#updateLoginLimits();
     }
     if (!this.#closed) this.#keep();
     this.#host.world.meter?.end('clients', mark);
@@ -222,19 +222,19 @@ export class Connection implements Transport, SocketEvents {
     } else this.#host.dispatch(this.session, args);
   }
 
-  /** The limits for strangers end with a login, and hold again after RESET. */
-  #followLogin(): void {
+  /** The limits for unauthenticated clients end with a login, and apply again after RESET. */
+  #updateLoginLimits(): void {
     if (this.#strict !== this.session.authenticated) return;
     this.#strict = !this.#strict;
     this.#parser.limits = this.#limits();
     if (this.#strict) this.#host.clients.loggedOut(this);
   }
 
-  /** The client has proved elsewhere that it is this user. */
+  /** Logs in a client that has been authenticated elsewhere, such as on the HTTP port. */
   logIn(user: string): void {
     this.session.user = user;
     this.session.authenticated = true;
-    this.#followLogin();
+    this.#updateLoginLimits();
   }
 
   secured(): void {
@@ -243,7 +243,7 @@ export class Connection implements Transport, SocketEvents {
     this.#host.world.meter?.addConnection('secured');
     const name = this.socket.security?.name ?? '';
     if (name !== '') this.#host.identify(session, name);
-    this.#followLogin();
+    this.#updateLoginLimits();
   }
 
   /** Whether the next command must wait for its turn, or until others are answered or their replies read. */
@@ -298,7 +298,7 @@ export class Connection implements Transport, SocketEvents {
     const { session } = this;
     session.hasHungUp = true;
     if (session.blockedOn !== null) {
-      // If it finds what it wants at once, later commands run as well, as in Redis.
+      // If the blocked command is served at once, later commands run as well, as in Redis.
       this.#waits = true;
       this.#host.endBlocked(session);
     } else if (session.waiter?.wait.reason === 'pause' && !session.waiter.wait.isOver?.()) {
@@ -306,7 +306,7 @@ export class Connection implements Transport, SocketEvents {
       this.#held = null;
       session.closeAfterReply();
     } else if (!this.#waits) this.#process();
-    // This turn may still accept connections, which need its place within `maxclients`.
+    // Closing at once frees a place within `maxclients` for connections that this turn may still accept.
     if (session.closing && session.pending + session.replies.out.length === 0) this.flush(session);
   }
 
@@ -315,7 +315,7 @@ export class Connection implements Transport, SocketEvents {
     this.#host.complain(`client ${this.session.clientId} (${host}:${port}) closed: ${problem}`);
   }
 
-  /** The input is not what clients send: says so, and runs nothing behind it. */
+  /** Answers a protocol error and closes the connection, without running any later command. */
   fail(problem: string): void {
     this.#complain(problem);
     this.session.reply(new ErrorReply(problem));
@@ -348,8 +348,8 @@ export class Connection implements Transport, SocketEvents {
   }
 
   /**
-   * The client has to look for another node: what has not begun to run never will. Its connection is to be
-   * closed soon, behind the replies that are due.
+   * Stops running commands, because the client must find another node. The caller closes the connection soon,
+   * after the outstanding replies.
    */
   sendAway(): void {
     this.#held = null;
@@ -383,7 +383,7 @@ export class Connection implements Transport, SocketEvents {
         return;
       }
     }
-    // The rest of what did not fit, if the socket has taken everything so far.
+    // Replies that did not fit in the buffer are encoded now, if the socket has taken everything so far.
     if (length > session.replies.maxUnread) session.replies.drain();
     if (
       session.closing &&
@@ -445,7 +445,7 @@ export class Connection implements Transport, SocketEvents {
       this.#held === null
         ? this.#waits && this.hasMoreInput && !session.replies.leavesUnread
         : session.pending > 0 || session.waiter?.wait === EARLIER_COMMANDS;
-    // What a blocking command has taken here goes back only if the session is known to be gone.
+    // An element that a blocking command has popped is put back only if the session is known to be gone.
     if (!isForwarding && (!isInLine || session.blockedOn !== null)) return false;
     if (session.unsent !== null || this.role !== 'client') return false;
     this.#lingerOn();

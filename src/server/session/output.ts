@@ -5,7 +5,7 @@ import type { Session } from './session.ts';
 /** Sends the replies of a turn, once per client, at its end. */
 export class Output {
   readonly #world: World;
-  /** Called after the clients, for data that leaves by other ways. */
+  /** Called after all clients are flushed, to send data that does not go through a session. */
   readonly #after: () => void;
   readonly #waiting: { flushed(session: Session): void };
   readonly #dirty = new Queue<Session>();
@@ -18,7 +18,7 @@ export class Output {
     this.#after = after;
   }
 
-  /** The session has something to send, or must be closed. */
+  /** Queues a session that has something to send, or must be closed. */
   add(session: Session): void {
     if (session.replies.isDirty) return;
     session.replies.isDirty = true;
@@ -26,7 +26,7 @@ export class Output {
     this.schedule();
   }
 
-  /** The caller is about to {@link flush}: until then, none has to be scheduled. */
+  /** Announces that the caller is about to {@link flush}, so that no flush is scheduled until then. */
   expectFlush(): void {
     this.#isExpected = true;
   }

@@ -1,16 +1,16 @@
 import { Queue } from '../../base/queue.ts';
 import { REPLY_OF_READ, REPLY_OF_WRITE } from './reply-state.ts';
 
-/** The search for reads before a write passes at most so many other commands. */
-const MAX_PLACES_BETWEEN = 1024;
+/** The search for reads before a write skips at most this many other commands. */
+const MAX_COMMANDS_BETWEEN = 1024;
 
-interface Place {
+interface Queued {
   order: number;
   readonly state: number;
 }
 
 /** A session's unanswered commands, numbered from 1 without gaps, and the waiting reads among them. */
-export class ReplyQueue<T extends Place> {
+export class ReplyQueue<T extends Queued> {
   readonly #queue = new Queue<T>();
   #nextOrder = 1;
   /** Invariant: every waiting read has an order in this range. Searches move its start forward. */
@@ -25,10 +25,10 @@ export class ReplyQueue<T extends Place> {
     return this.#queue.first;
   }
 
-  push(place: T): void {
-    place.order = this.#nextOrder++;
-    this.#queue.push(place);
-    if (place.state === REPLY_OF_READ) this.noteRead(place);
+  push(command: T): void {
+    command.order = this.#nextOrder++;
+    this.#queue.push(command);
+    if (command.state === REPLY_OF_READ) this.noteRead(command);
   }
 
   shift(): void {
@@ -45,8 +45,8 @@ export class ReplyQueue<T extends Place> {
     const firstOrder = this.#nextOrder - this.length;
     if (this.#readsFrom < firstOrder) this.#readsFrom = firstOrder;
     for (; this.#readsFrom <= this.#readsTo; this.#readsFrom++) {
-      const place = this.#queue.at(this.#readsFrom - firstOrder);
-      if (place.state === REPLY_OF_READ) return place;
+      const command = this.#queue.at(this.#readsFrom - firstOrder);
+      if (command.state === REPLY_OF_READ) return command;
     }
     return undefined;
   }
@@ -55,10 +55,10 @@ export class ReplyQueue<T extends Place> {
   lastReadsExceed(limit: number, costOf: (read: T) => number): boolean {
     let cost = 0;
     for (let i = this.length - 1; i >= 0 && cost <= limit; i--) {
-      const place = this.#queue.at(i);
-      if (place.state === REPLY_OF_WRITE) break;
-      // Other places count too, so that a series of refused writes does not search the queue again and again.
-      cost += isRead(place) ? costOf(place) : limit / MAX_PLACES_BETWEEN;
+      const command = this.#queue.at(i);
+      if (command.state === REPLY_OF_WRITE) break;
+      // Other commands count too, so that a series of refused writes does not keep searching the queue.
+      cost += isRead(command) ? costOf(command) : limit / MAX_COMMANDS_BETWEEN;
     }
     return cost > limit;
   }
@@ -68,8 +68,8 @@ export class ReplyQueue<T extends Place> {
   }
 
   hasOwnBefore({ order }: T): boolean {
-    const isOwn = (place: T): boolean => isRead(place) || place.state === REPLY_OF_WRITE;
-    return this.#queue.toArray().some((place) => place.order < order && isOwn(place));
+    const isOwn = (command: T): boolean => isRead(command) || command.state === REPLY_OF_WRITE;
+    return this.#queue.toArray().some((command) => command.order < order && isOwn(command));
   }
 
   readsAfterLastWrite(): T[] {
@@ -78,6 +78,6 @@ export class ReplyQueue<T extends Place> {
   }
 }
 
-function isRead({ state }: Place): boolean {
+function isRead({ state }: Queued): boolean {
   return state === REPLY_OF_READ;
 }

@@ -6,12 +6,12 @@ import { MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
 /** `write`: the command may have changed something. `push`: no client has asked for it. */
 export type ReplyKind = 'read' | 'write' | 'push';
 
-/** Part of the limit that writes may take beyond it: a client cannot ask for their replies again. */
+/** Replies to writes may exceed the limit by this part of it, because a client cannot ask for them again. */
 const WRITES_PART = 1 / 2;
-/** Part of the limit from which pipelines wait, so that none has to be disconnected. */
+/** Once this part of the limit is used, pipelines wait, so that no client has to be disconnected. */
 const PIPELINES_PART = 1 / 2;
-/** Unread bytes after which a pipeline waits for its client while there is no room. */
-const MAX_UNREAD_WITHOUT_ROOM = 64 * 1024;
+/** While memory for replies is low, a pipeline waits once its client has left this many bytes unread. */
+const MAX_UNREAD_ON_LOW_MEMORY = 64 * 1024;
 
 interface Recipient {
   readonly replyKind: ReplyKind;
@@ -34,9 +34,9 @@ export function kindOf({ pushed, command }: Answered): ReplyKind {
 }
 
 export interface ReplyRoomSetup {
-  /** Bytes that all clients may hold; `noEvict`: for one that is never disconnected to free memory. */
+  /** Returns the bytes that all clients may hold. `noEvict` means that the recipient is never evicted. */
   limit(noEvict: boolean): number;
-  /** Counts what they hold. */
+  /** Counts the bytes that all clients hold. */
   held(): number;
   countError(reply: ErrorReply): void;
 }
@@ -44,7 +44,7 @@ export interface ReplyRoomSetup {
 /** Decides whether a large reply fits beside what all clients hold, before it is encoded. */
 export class ReplyRoom {
   readonly #setup: ReplyRoomSetup;
-  /** The last count, and what was granted since. Clients are counted again only if it is too much. */
+  /** The bytes last counted, plus those granted since. Passing a limit makes it count the clients again. */
   #held = 0;
 
   constructor(setup: ReplyRoomSetup) {
@@ -60,7 +60,7 @@ export class ReplyRoom {
     // Only active connections are counted.
     to.client.transport.activate?.();
     const kind = to.replyKind;
-    // An error cannot stand for a message, and nodes bound their own requests.
+    // An error cannot replace a push message, and nodes bound their own requests.
     const isExempt = kind === 'push' || to.client.isNode || to.client.transport.kind === 'own';
     if (!isExempt && (kind === 'read' || bytes > LIMITS.unmeasuredReplyBytes)) {
       const limit = this.#setup.limit(to.client.noEvict);
@@ -73,7 +73,7 @@ export class ReplyRoom {
     return true;
   }
 
-  /** Small replies are never refused. Without room, the next ones wait until their client has read. */
+  /** Small replies are never refused. When memory is low, later ones wait until their client has read. */
   grows(to: Recipient, bytes: number): void {
     to.client.transport.activate?.();
     const limit = this.#setup.limit(false) * PIPELINES_PART;
@@ -81,22 +81,22 @@ export class ReplyRoom {
     this.#held += bytes;
     const mayWait =
       to.client.transport.kind === 'socket' && to.maxUnread === MAX_UNREAD_REPLY_BYTES;
-    if (this.#held > limit && mayWait) to.maxUnread = MAX_UNREAD_WITHOUT_ROOM;
+    if (this.#held > limit && mayWait) to.maxUnread = MAX_UNREAD_ON_LOW_MEMORY;
   }
 
-  /** What is sent in place of a reply that was not granted. */
+  /** Returns the error that replaces a reply that was denied its memory. */
   refuse(to: Recipient, bytes: number): ErrorReply {
     const subject = to.replyKind === 'write' ? 'the command has run, but its reply' : 'the reply';
     const problem =
       bytes > MAX_REPLY_BYTES
         ? `would be longer than ${MAX_REPLY_BYTES} bytes`
-        : this.#lackOfRoom(to, bytes);
+        : this.#lackOfMemory(to, bytes);
     const refusal = new ErrorReply(`ERR ${subject} ${problem}`);
     this.#setup.countError(refusal);
     return refusal;
   }
 
-  #lackOfRoom({ replyKind: kind, client: { noEvict } }: Recipient, bytes: number): string {
+  #lackOfMemory({ replyKind: kind, client: { noEvict } }: Recipient, bytes: number): string {
     const limit = Math.floor(this.#setup.limit(noEvict));
     const size = `about ${bytes} bytes, and all clients together may hold ${limit}`;
     const remedy = kind === 'read' && bytes <= limit ? 'Try again later' : 'Ask for less at once';

@@ -16,13 +16,13 @@ export type WaitReason =
 export interface Wait {
   readonly kind: 'wait';
   readonly reason: WaitReason;
-  /** Whether it is worth dispatching again. Without this condition, only dispatching it finds out. */
+  /** Whether the command is worth dispatching again. Without this method, every wake-up dispatches it. */
   isOver?(): boolean;
-  /** Whether it is given up after so many milliseconds. Without this, it has no deadline. */
+  /** Whether the wait ends after `waited` milliseconds. Without this method, it has no deadline. */
   hasExpired?(waited: number): boolean;
-  /** Its reply when it is given up. Without one, it then runs all the same. */
+  /** The reply when the deadline has passed. Without one, the command then runs anyway. */
   readonly error?: Reply;
-  /** These are called when it enters the waiting list, and when it leaves it for whatever cause. */
+  /** These are called when the command enters the waiting list, and when it leaves it for whatever cause. */
   began?(): void;
   ended?(): void;
 }
@@ -33,7 +33,7 @@ export interface Waiter {
   readonly since: number;
   /** The number of the waiting command among those of its session. */
   readonly command: number;
-  /** Unless it is `held`, that command or one behind it is being dispatched right now. */
+  /** Unless the state is `held`, that command or one behind it is being dispatched right now. */
   state: 'held' | 'released' | 'expired';
 }
 
@@ -42,7 +42,7 @@ export function isForCluster({ reason }: Wait): boolean {
   return reason === 'leader' || reason === 'slot-map' || reason === 'lock';
 }
 
-/** Returns the wait of a command that any client but one that waits out outages is refused at once. */
+/** Returns a wait that expires at once with `error`, except for a client that waits out outages. */
 export function outageWait(error: ErrorReply): Wait {
   return { kind: 'wait', reason: 'leader', hasExpired: () => true, error };
 }

@@ -1,6 +1,6 @@
 import { LIMITS } from '../../../base/limits.ts';
 
-/** A client is checked after this many commands in a row. Shorter pipelines cost no reading of the clock. */
+/** A client's share is checked after this many commands in a row, so short pipelines never read the clock. */
 const CHECK_INTERVAL = 24;
 /** A client may have this many unanswered commands whatever they cost. */
 export const MIN_WINDOW = 16;
@@ -27,7 +27,7 @@ export interface Scheduler<Client> {
   now(): number;
   /** Returns how many unanswered commands the client may have, if each takes `cost` to run. */
   windowOf(client: Client, cost: number): number;
-  /** Calls {@link Share.renew} when the other clients have had their turn, and lets this one go on. */
+  /** Calls {@link Share.renew} when the other clients have had their turn, and then resumes this one. */
   postpone(client: Client): void;
 }
 
@@ -35,17 +35,17 @@ export interface Scheduler<Client> {
 export class Share<Client extends Sender> {
   readonly #client: Client;
   readonly #scheduler: Scheduler<Client>;
-  /** Until the next turn, none of its commands is dispatched and none of its reads runs. */
+  /** While this is set, none of the client's commands is dispatched and none of its reads runs. */
   isSpent = false;
   /** The last period in which the scheduler has counted this client. */
   countedIn = -1;
-  /** The microseconds that it has used of this turn. */
+  /** The microseconds that the client has used of this turn. */
   #used = 0;
   /** The commands that may be dispatched before the next check. */
   #credit: number = Math.min(MIN_WINDOW, LIMITS.unappliedCommands);
   /** The time of the last check in this turn, or -1. */
   #checkedAt = -1;
-  /** The estimated microseconds of one command, and what has been measured and answered since. */
+  /** The estimated microseconds per command, the time measured since, and the commands answered before. */
   #cost = 0;
   #measured = 0;
   #answered = 0;
@@ -61,7 +61,7 @@ export class Share<Client extends Sender> {
     return this.#credit > 0;
   }
 
-  /** A command is being dispatched. */
+  /** Uses one credit for a command that is being dispatched. */
   take(): void {
     this.#credit--;
   }
@@ -97,14 +97,14 @@ export class Share<Client extends Sender> {
     this.#answered = this.#client.commands;
   }
 
-  /** One of its commands has been timed. All that can take long are. */
+  /** Charges the measured time of a command. Every command that can take long is measured. */
   ran(microseconds: number): void {
     const whole = Math.ceil(microseconds);
     this.#measured += whole;
     this.#spend(whole);
   }
 
-  /** One of its reads has been answered. */
+  /** Charges an estimate for a read that has been answered. */
   read(replyBytes: number): void {
     this.#spend(1 + Math.floor(replyBytes / REPLY_BYTES_PER_MICROSECOND));
   }
@@ -122,7 +122,7 @@ export class Share<Client extends Sender> {
     this.#scheduler.postpone(client);
   }
 
-  /** Its replies have been sent, which ends its turn. */
+  /** The client's replies have been sent, which ends its turn. */
   flushed(): void {
     if (!this.isSpent) this.renew();
   }
