@@ -18,8 +18,8 @@ import { type Launch, launch } from './config/launch.ts';
 import { hasTemporaryData } from './config/owned.ts';
 import { redisDataPath, redisDataWarning } from './config/redis/data-files.ts';
 import { fromByteString, toByteString } from './config/words.ts';
+import { allFeatures } from './features/all.ts';
 import type { LifeOrders } from './replica/proof-of-life.ts';
-import { HttpPort } from './server/http/http-port.ts';
 import { reportToOwner } from './server/owner/owned-node.ts';
 import { warmUpScripts } from './server/scripts/warm-up.ts';
 import { Server } from './server/server.ts';
@@ -138,12 +138,19 @@ async function serve(
   };
   const vouch = (orders: LifeOrders): void => tell({ kind: 'life', orders });
   const restart = restarter(config, start.changes, world.timers);
-  const server = new Server({ world, config, logger, exited, restart, vouch });
+  const server = new Server({
+    world,
+    config,
+    logger,
+    exited,
+    restart,
+    vouch,
+    features: allFeatures,
+  });
   roleLetter = () => (server.node.replica?.isLeader === true ? 'M' : 'S');
   logger.notice(`balsa ${VERSION}, pid ${process.pid}, ${world.process.runtime}, starting`);
   checkMemory(world, logger);
   followOwner(server);
-  if (settings.httpPort > 0) await openHttpPort(server);
   watch(server, logger);
   server.events.ready.add(() => tell({ kind: 'ready' }));
   callHooks(server);
@@ -216,12 +223,6 @@ function openWorld(start: ServerStart, settings: Config['settings']): World {
   const world = openRealWorld({ ...start, logFile: settings.logfile });
   if (settings.httpPort === 0) return world;
   return { ...world, http: new HttpBridge() };
-}
-
-/** Before the server starts, so that the probes answer while it reads its files. */
-async function openHttpPort(server: Server): Promise<void> {
-  const port = new HttpPort(server);
-  exitOn(await new Promise((resolve) => port.open(resolve)), server.logger);
 }
 
 function exitOn(error: Error | null, logger: Logger): void {

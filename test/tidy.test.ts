@@ -20,6 +20,11 @@ const MAX_FOLDER_FILES = 30;
 const MAX_FUNCTION_LINES = 60;
 const MAX_LINE = 110;
 
+const SERVER_IMPORTS: readonly string[] = [
+  ...['base', 'raft', 'resp', 'slots', 'keyspace', 'commands', 'world', 'raftlog'],
+  ...['client', 'config', 'replica', 'redis-files', 'status'],
+];
+
 /** What each room may import besides itself. */
 const ROOMS: Readonly<Record<string, readonly string[]>> = {
   base: [],
@@ -38,36 +43,9 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   config: ['base', 'resp', 'slots', 'keyspace', 'commands'],
   'redis-files': ['base', 'resp', 'slots', 'keyspace', 'lua', 'commands', 'world', 'raftlog'],
   replica: ['base', 'raft', 'resp', 'slots', 'keyspace', 'commands', 'world', 'raftlog'],
-  server: [
-    'base',
-    'raft',
-    'resp',
-    'slots',
-    'keyspace',
-    'commands',
-    'world',
-    'raftlog',
-    'client',
-    'config',
-    'replica',
-    'redis-files',
-    'status',
-  ],
-  admin: [
-    'base',
-    'raft',
-    'resp',
-    'slots',
-    'keyspace',
-    'commands',
-    'world',
-    'raftlog',
-    'client',
-    'config',
-    'replica',
-    'redis-files',
-    'status',
-  ],
+  server: SERVER_IMPORTS,
+  features: [...SERVER_IMPORTS, 'server'],
+  admin: SERVER_IMPORTS,
   released: [
     'base',
     'resp',
@@ -78,10 +56,11 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     'replica',
     'redis-files',
     'server',
+    'features',
   ],
   library: ['base', 'world', 'config'],
   'threads.ts': ['replica'],
-  'server-thread.ts': ['base', 'world', 'config', 'replica', 'server', 'threads.ts'],
+  'server-thread.ts': ['base', 'world', 'config', 'replica', 'server', 'features', 'threads.ts'],
   'server-loader.ts': ['world', 'threads.ts'],
   'keepalive.ts': ['world', 'replica'],
   'main.ts': ['base', 'world', 'replica', 'threads.ts', 'keepalive.ts'],
@@ -105,7 +84,7 @@ const SERVER_LAYERS: readonly string[] = [
     'replication',
     'dispatch',
   ],
-  ...['status', 'local', 'standalone', 'sentinel', 'witness', 'http', 'owner'],
+  ...['status', 'local', 'standalone', 'witness', 'owner'],
 ];
 
 /** Entry points of a process or thread: they know its arguments and end it. */

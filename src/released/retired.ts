@@ -2,11 +2,13 @@
  * Exports of releases that the server no longer uses. Only the facades of `tools/released` import this
  * module. What is added here keeps the code that it had in its release.
  */
+
 import { LIMITS } from '../base/limits.ts';
 import { Malformed, readPeerJson } from '../base/peer-json/read.ts';
 import { type Validator, validators } from '../base/peer-json/validators.js';
 import type { Coverage } from '../commands/feed/local-replicas.ts';
 import { lastLoadDone } from '../commands/load/state.ts';
+import { allFeatures } from '../features/all.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { versionOf } from '../keyspace/rdb/dump.ts';
 import { RDB_ARRAY, RDB_VERSION_8_8 } from '../keyspace/rdb/rdb-type.ts';
@@ -17,6 +19,7 @@ import type { Shared } from '../server/node/shared.ts';
 import { restoredGroup } from '../server/replication/cluster/coverage.ts';
 import type { FollowHost } from '../server/replication/follow/follow-host.ts';
 import { isOneOfSeveral } from '../server/replication/follow/scope.ts';
+import { Server as BareServer, type ServerSetup } from '../server/server.ts';
 import { type Answer, type Question, readQuestionFrame } from '../server/status/questions.ts';
 import { formatRanges, without } from '../slots/ranges.ts';
 import { USUAL_FLAGS } from '../world/service/compiler-flags.ts';
@@ -48,6 +51,13 @@ export { LeaderConnection as Way } from '../server/proxy/leader-connection.ts';
 export { OwnSession as BorrowedSession } from '../server/session/own-session.ts';
 export { Session as ClientState, Session as FlowState } from '../server/session/session.ts';
 export { EARLIER_COMMANDS as HOLD_FOR_SESSION } from '../server/session/wait.ts';
+
+/** In releases, a server has all features, but whoever wants the HTTP port constructs that. */
+export class Server extends BareServer {
+  constructor(setup: Omit<ServerSetup, 'features'>) {
+    super({ ...setup, features: (core) => allFeatures(core).filter(({ open }) => !open) });
+  }
+}
 
 export const ALL_GROUPS = 'all-groups';
 export const COORDINATOR = 'coordinator';

@@ -1,5 +1,9 @@
+import { ConfigError } from '../config/directives.ts';
+import type { Settings } from '../config/settings.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { Access } from './access/access.ts';
+import { concernsEncryption, useCertificates } from './encryption.ts';
+import type { Feature } from './feature.ts';
 import type { Groups } from './groups/groups.ts';
 import { mayRestartEmpty } from './groups/leaving.ts';
 import type { Listeners } from './listeners.ts';
@@ -18,12 +22,15 @@ export interface ServerExits {
   readonly restart?: (why: 'removed' | 'repair') => void;
 }
 
+type Ready = (error: Error | null) => void;
+
 interface LifecycleHost extends ShutdownHost {
   readonly access: Access;
   readonly listeners: Listeners;
   readonly copies: CopyGuard;
   readonly groups: Groups;
   readonly witnesses: Witnesses;
+  readonly features: readonly Feature[];
 }
 
 /**
@@ -47,12 +54,30 @@ export class Lifecycle implements ServerEnd {
     this.#exits = exits;
     host.events.turnEnded.add(() => this.#announceIfLoaded());
     host.events.tick.add(() => this.#announceIfLoaded());
+    // The certificates come last, because checking them also puts them to use.
+    host.config.check = (changed, next) =>
+      this.#settingsProblem(next) ??
+      ([...changed].some(concernsEncryption) ? useCertificates(host, next) : null);
   }
 
-  /** Reads the users, listens, then opens what is on disk. `ready` gets why it cannot run, or null. */
-  start(ready: (error: Error | null) => void): void {
+  #settingsProblem(settings: Settings): string | null {
+    return (
+      this.#host.features.map((each) => each.settingsProblem?.(settings)).find(Boolean) ?? null
+    );
+  }
+
+  /** Opens the features one by one, and then the server. `ready` gets why it cannot run, or null. */
+  start(ready: Ready, [feature, ...others]: readonly Feature[] = this.#host.features): void {
+    if (feature === undefined) this.#listen(ready);
+    else if (feature.open === undefined) this.start(ready, others);
+    else feature.open((error) => (error === null ? this.start(ready, others) : ready(error)));
+  }
+
+  /** Reads the users, listens, then opens what is on disk. */
+  #listen(ready: Ready): void {
     const { access, table, config, listeners } = this.#host;
-    const unusable = access.load();
+    const problem = this.#settingsProblem(config.settings);
+    const unusable = access.load() ?? (problem === null ? null : new ConfigError(problem));
     if (unusable !== null) {
       ready(unusable);
       return;
@@ -69,7 +94,7 @@ export class Lifecycle implements ServerEnd {
     });
   }
 
-  #openFiles(ready: (error: Error | null) => void): void {
+  #openFiles(ready: Ready): void {
     const { node, events, copies } = this.#host;
     const announce = (): void => {
       ready(null);

@@ -1,11 +1,10 @@
 import { isAbsolutePath } from '../base/paths.ts';
 import { advertisedAddress, isWildcard, type Place, sharesMainPort } from '../config/address.ts';
 import { ConfigError } from '../config/directives.ts';
-import { ldapProblem } from '../config/parameters-ldap.ts';
 import { ReplyWriter } from '../resp/encoder.ts';
 import { ErrorReply } from '../resp/reply.ts';
 import type { Listener, Socket, SocketEvents } from '../world/world.ts';
-import { concernsEncryption, useCertificates } from './encryption.ts';
+import { useCertificates } from './encryption.ts';
 import { MAX_CLIENTS } from './errors.ts';
 import type { Shared } from './node/shared.ts';
 import type { ClientPort, ConnectionHost } from './session/connection.ts';
@@ -18,12 +17,19 @@ const PROTECTED = new ErrorReply(
     "interface are accepted. Set a password (requirepass), or allow others with 'protected-mode no'.",
 );
 
+export interface FeaturePort {
+  /** The name of the parameter that sets `number`. With 0 the port stays closed. */
+  readonly parameter: string;
+  readonly number: number;
+  readonly handler: PortHandler;
+}
+
 interface ListenersHost extends Shared {
   readonly sessions: ConnectionHost;
   readonly access: { readonly isOpen: boolean };
   readonly dataPort: PortHandler;
-  readonly sentinel: PortHandler;
   readonly standalone: PortHandler;
+  readonly features: readonly { readonly port?: FeaturePort }[];
 }
 
 /** An address to listen on, as in `bind`. */
@@ -39,11 +45,7 @@ export class Listeners {
 
   constructor(server: ListenersHost) {
     this.#server = server;
-    const { config, events } = server;
-    events.closing.add(() => this.#close());
-    config.check = (changed, next) =>
-      ldapProblem(next) ??
-      ([...changed].some(concernsEncryption) ? useCertificates(server, next) : null);
+    server.events.closing.add(() => this.#close());
   }
 
   /** Listens on all addresses of `bind`; one with `-` before it may be missing. */
@@ -63,25 +65,24 @@ export class Listeners {
       ready(new ConfigError(problem));
       return;
     }
-    const { port, tlsPort, raftSentinelPort, raftStandalonePort } = settings;
+    const { port, tlsPort, raftStandalonePort } = settings;
     if (port === 0 && tlsPort === 0 && settings.unixsocket === '') {
       ready(new Error('port and tls-port are both 0: set one of them, or unixsocket'));
       return;
     }
-    if (raftStandalonePort > 0 && raftStandalonePort === raftSentinelPort) {
-      ready(
-        new Error(
-          `raft.standalone-port ${raftStandalonePort} is also raft.sentinel-port. Choose a free one`,
-        ),
-      );
+    const { features, standalone } = this.#server;
+    const others = features.flatMap((feature) => feature.port ?? []);
+    const clash = others.find(({ number }) => number > 0 && number === raftStandalonePort);
+    if (clash !== undefined) {
+      const text = `raft.standalone-port ${clash.number} is also ${clash.parameter}. Choose a free one`;
+      ready(new Error(text));
       return;
     }
-    const { sentinel, standalone } = this.#server;
     const dataPort = this.#mainHandler;
     const doors: readonly Omit<Door, 'address'>[] = [
       { port, tls: false, handler: dataPort },
       { port: tlsPort, tls: true, handler: dataPort },
-      { port: raftSentinelPort, tls: port === 0, handler: sentinel },
+      ...others.map(({ number, handler }) => ({ port: number, tls: port === 0, handler })),
       { port: this.#separateStandalonePort(), tls: port === 0, handler: standalone },
     ];
     const open = doors.filter((door) => door.port > 0);

@@ -23,6 +23,7 @@ import { WaitingList } from './dispatch/waiting.ts';
 import { WriteBackpressure } from './dispatch/write-backpressure.ts';
 import { replyToBug } from './errors.ts';
 import { ExpiryBacklog } from './eviction/expiry.ts';
+import type { Core, Feature, Services } from './feature.ts';
 import { Groups } from './groups/groups.ts';
 import { Housekeeper } from './housekeeper.ts';
 import { Lifecycle, type ServerExits } from './lifecycle.ts';
@@ -49,7 +50,6 @@ import { ReplicaListener } from './replica-listener.ts';
 import { Replication } from './replication/replication.ts';
 import { Cursors } from './search/cursors.ts';
 import { Lifetimes } from './search/lifetimes.ts';
-import { Sentinel } from './sentinel/sentinel.ts';
 import { Clients, clientIdBase } from './session/clients.ts';
 import { Complaints } from './session/complaints.ts';
 import { Output } from './session/output.ts';
@@ -66,6 +66,8 @@ export interface ServerSetup extends ServerExits {
   readonly logger: Logger;
   /** Gives the second thread what it needs to tell other nodes that this one is alive while it is busy. */
   readonly vouch: (orders: LifeOrders) => void;
+  /** Constructs the features. Without any, the server is one Raft group that serves Redis's commands. */
+  readonly features: (core: Core) => readonly Feature[];
 }
 
 /**
@@ -110,9 +112,10 @@ export class Server {
   readonly status: Status;
   readonly dataPort: DataPort;
   readonly standalone: StandalonePort;
-  readonly sentinel: Sentinel;
   readonly witnesses: Witnesses;
   readonly lifecycle: Lifecycle;
+  readonly features: Feature[] = [];
+  readonly services: Services = {};
   readonly #output: Output;
   readonly #complaints: Complaints;
 
@@ -169,12 +172,13 @@ export class Server {
     const services = new LocalServices(this, this.table, new LocalView(this, this.admin));
     this.dataPort = new DataPort(this, services);
     this.standalone = new StandalonePort(this, this.dataPort, sharedSettings);
-    this.sentinel = new Sentinel(this);
     this.witnesses = new Witnesses(this);
     new SaveRules(this);
     new Announcer(this);
     new Voucher(this, setup.vouch);
     this.lifecycle = new Lifecycle(this, this.#output, setup);
+    this.features.push(...setup.features({ ...this }));
+    for (const { services } of this.features) Object.assign(this.services, services);
     config.onChange((name) => this.#reconfigure(name));
   }
 

@@ -48,7 +48,7 @@ export class SimNode {
   }
 
   #serve(world: World): Server {
-    const { launch, Logger, ProofOfLife, Server, HttpPort } = this.build;
+    const { launch, Logger, ProofOfLife, Server, allFeatures } = this.build;
     const { host } = this.address;
     const asked = launch(
       ['--port', String(PORT), '--bind', host, '--raft.addr', `${host}:${PORT}`, ...this.options],
@@ -86,6 +86,7 @@ export class SimNode {
         level: 'verbose',
         role: () => 'X',
       }),
+      features: allFeatures,
       exited,
       restart: (why) => {
         if (why === 'removed') exited(0);
@@ -93,7 +94,6 @@ export class SimNode {
         this.machine.exitAnd(() => this.restart());
       },
     });
-    if (this.http !== null) new HttpPort(server).open(() => {});
     server.start((error) => {
       if (error !== null) throw error;
     });

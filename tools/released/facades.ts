@@ -12,10 +12,15 @@ export function readTable(name: 'modules' | 'moved'): string[][] {
   return lines.filter((line) => /^\w/.test(line)).map((line) => line.split(' '));
 }
 
+export function isIn(module: string, folder = ''): boolean {
+  return folder.endsWith('/') && module.startsWith(folder);
+}
+
 /** The modules that have a released module's names today, each with those names. */
 function sourcesOf(module: string, names: string[], moved: string[][]): Map<string, string[]> {
   const rows = moved.filter(([from]) => from === module);
-  const main = rows.find((row) => row.length === 2)?.[1] ?? module;
+  const [folder = '', renamed = ''] = moved.find(([from]) => isIn(module, from)) ?? [];
+  const main = rows.find((row) => row.length === 2)?.[1] ?? module.replace(folder, renamed);
   const sources = new Map<string, string[]>(names.length === 0 ? [[main, []]] : []);
   for (const name of names) {
     const source = rows.find((row) => row.includes(name, 2))?.[1] ?? main;

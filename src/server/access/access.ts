@@ -1,34 +1,24 @@
 import { NO_NODE } from '../../base/ids.ts';
-import type { Logger } from '../../base/logger.ts';
 import { GONE } from '../../commands/acl/internal-users.ts';
 import type { Denial } from '../../commands/acl/selector.ts';
 import { DEFAULT_USER } from '../../commands/acl/stored-users.ts';
 import type { User } from '../../commands/acl/user.ts';
 import type { Command } from '../../commands/command.ts';
-import type { CommandTable } from '../../commands/command-table.ts';
 import { isPart } from '../../commands/cross-group/format.ts';
 import { commandsOfPart } from '../../commands/cross-group/part-reader.ts';
 import type { LocalUsers, LoginOutcome, NamedLogin } from '../../commands/local.ts';
 import { EXEC_READ, EXEC_WRITE, refusedStep } from '../../commands/transactions/exec.ts';
 import { exec } from '../../commands/transactions/multi.ts';
-import type { Config } from '../../config/config.ts';
 import { ConfigError } from '../../config/directives.ts';
-import { ldapProblem } from '../../config/parameters-ldap.ts';
-import type { Settings } from '../../config/settings.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { hashOfPassword, isSameProof } from '../../world/proof.ts';
 import { randomDigits } from '../../world/random-digits.ts';
-import type { World } from '../../world/world.ts';
 import { LOADING } from '../errors.ts';
-import type { ServerEvents } from '../node/events.ts';
-import type { Node } from '../node/node.ts';
 import type { Shared } from '../node/shared.ts';
-import type { Clients } from '../session/clients.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { Denials } from './denials.ts';
-import { DirectoryLogins } from './directory-logins.ts';
 import { Door } from './door.ts';
 import { EffectiveUsers } from './effective-users.ts';
 import { whenAllKnow } from './news.ts';
@@ -47,17 +37,18 @@ const USERS_PATIENCE = 10_000;
 /** In ms: between two checks of a waiting login. */
 const LOGIN_INTERVAL = 10;
 
-interface AccessHost extends Pick<Shared, 'own'> {
-  readonly config: Config;
-  readonly events: ServerEvents;
-  readonly logger: Logger;
-  readonly world: World;
-  readonly settings: Settings;
-  readonly table: CommandTable;
-  readonly clients: Clients;
-  readonly node: Node;
-  readonly startedAt: number;
-  complain(text: string): void;
+/** A service outside the cluster, such as an LDAP directory, that checks the passwords of some users. */
+export interface ExternalLogins {
+  /** Whether the service decides about this name. */
+  decides(name: string): boolean;
+  /** Asks the service, and calls `done` later. `address` is the client's host. */
+  logIn(login: NamedLogin & { address: string; done(outcome: LoginOutcome): void }): void;
+  /** This node has applied a change of users, which a login may be waiting for. */
+  usersChanged(): void;
+}
+
+interface AccessHost extends Shared {
+  readonly services: { readonly logins?: ExternalLogins };
 }
 
 /**
@@ -68,7 +59,6 @@ export class Access implements LocalUsers {
   readonly #host: AccessHost;
   readonly #denials: Denials;
   readonly #door: Door;
-  readonly #directory: DirectoryLogins;
   readonly #effective: EffectiveUsers;
   #keyspace: Keyspace | null = null;
   #version = -1;
@@ -81,16 +71,6 @@ export class Access implements LocalUsers {
     this.#denials = new Denials(host.world, host.settings);
     this.#door = new Door(host.world.files, () => host.settings.dir);
     this.#effective = new EffectiveUsers(host, this.#door);
-    this.#directory = new DirectoryLogins({
-      world: host.world,
-      settings: host.settings,
-      table: host.table,
-      get keyspace() {
-        return host.node.replica?.keyspace ?? null;
-      },
-      complain: (text) => host.complain(text),
-      own: host.own,
-    });
     host.events.tick.add(() => this.settle());
     host.events.turnEnded.add(() => this.refresh());
   }
@@ -101,13 +81,10 @@ export class Access implements LocalUsers {
     const problems = this.#effective.readConfigured();
     const texts = problems.map((problem) => Buffer.from(problem, 'latin1').toString());
     for (const text of texts) logger.warning(text);
-    if (problems.length > 0) {
-      return new ConfigError(
-        `aclfile ${settings.aclfile} cannot be used: ${texts[0]}. Correct the path or the file`,
-      );
-    }
-    const problem = ldapProblem(settings);
-    return problem === null ? null : new ConfigError(problem);
+    if (problems.length === 0) return null;
+    return new ConfigError(
+      `aclfile ${settings.aclfile} cannot be used: ${texts[0]}. Correct the path or the file`,
+    );
   }
 
   /**
@@ -256,7 +233,7 @@ export class Access implements LocalUsers {
     };
     revokeSessions(this.#host, change);
     stored?.goneUsers.clear();
-    this.#directory.usersChanged();
+    this.#host.services.logins?.usersChanged();
   }
 
   /** A new connection may do something without a password. */
@@ -324,7 +301,8 @@ export class Access implements LocalUsers {
   }
 
   mayKnowLater(name: string): boolean {
-    return this.#isFollower || !this.knowsUsers || this.#directory.decides(name);
+    if (this.#isFollower || !this.knowsUsers) return true;
+    return this.#host.services.logins?.decides(name) === true;
   }
 
   get #isFollower(): boolean {
@@ -340,12 +318,13 @@ export class Access implements LocalUsers {
   ): void {
     const { name, password } = login;
     const { clock, timers } = this.#host.world;
+    const { logins } = this.#host.services;
     const end = clock.monotonic() + USERS_PATIENCE;
     const judge = (): void => {
       const address = this.#host.clients.get(session.id)?.socket.remote.host ?? '';
       if (this.accepts(name, password)) done('accepted');
       else if (!this.knowsUsers) wait();
-      else if (this.#directory.decides(name)) this.#directory.logIn({ address, ...login, done });
+      else if (logins?.decides(name)) logins.logIn({ address, ...login, done });
       else done('refused');
     };
     const wait = (): void => {

@@ -1,15 +1,14 @@
-import type { LdapSettings } from '../../base/ldap-settings.ts';
 import { directoryRoles, SET_DIRECTORY_USER } from '../../commands/acl/directory-users.ts';
 import { SPACE } from '../../commands/acl/selector.ts';
 import { rulesOf } from '../../commands/acl/stored-users.ts';
-import type { CommandLookup } from '../../commands/command.ts';
 import type { LoginOutcome, NamedLogin } from '../../commands/local.ts';
 import { parseGroupRoles } from '../../config/formats.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import type { DirectoryAnswer } from '../../world/directory.ts';
-import type { Timer, World } from '../../world/world.ts';
+import type { Timer } from '../../world/world.ts';
 import type { Shared } from '../node/shared.ts';
+import type { ExternalLogins } from './access.ts';
 
 /** How many people the directory is asked about at once, and how many more wait for that. */
 const MAX_QUESTIONS = 8;
@@ -25,15 +24,7 @@ const TOO_MANY = new ErrorReply('ERR too many concurrent LDAP logins, try again'
 const NO_ANSWER = new ErrorReply('ERR LDAP lookup failed, see the log of this node');
 const NOT_WRITTEN = new ErrorReply('TIMEOUT the LDAP user was not replicated in time, try again');
 
-export interface DirectoryHost extends Pick<Shared, 'own'> {
-  readonly world: Pick<World, 'directory' | 'timers'>;
-  readonly settings: LdapSettings;
-  readonly table: CommandLookup;
-  /** What is applied here. */
-  readonly keyspace: Keyspace | null;
-  /** For the log, which strangers must not fill. */
-  complain(text: string): void;
-}
+type DirectoryHost = Pick<Shared, 'world' | 'settings' | 'table' | 'node' | 'own' | 'complain'>;
 
 interface Login extends NamedLogin {
   /** Where the client is. */
@@ -56,7 +47,7 @@ interface Arrival {
  * Logs people in whom the directory knows. What they may do becomes part of the dataset, as a user without a
  * password: only the directory can let it in.
  */
-export class DirectoryLogins {
+export class DirectoryLogins implements ExternalLogins {
   readonly #host: DirectoryHost;
   #waiting: Login[] = [];
   #asking = 0;
@@ -69,9 +60,13 @@ export class DirectoryLogins {
     this.#host = host;
   }
 
-  /** Whether the directory decides about this name. */
+  get #keyspace(): Keyspace | null {
+    return this.#host.node.replica?.keyspace ?? null;
+  }
+
   decides(name: string): boolean {
-    const { settings, keyspace, table } = this.#host;
+    const { settings, table } = this.#host;
+    const keyspace = this.#keyspace;
     if (settings.ldapServers === '' || keyspace === null) return false;
     if (name === '' || name.startsWith('(') || SPACE.test(name)) return false;
     return directoryRoles(keyspace, name, table) !== 'local';
@@ -140,13 +135,14 @@ export class DirectoryLogins {
 
   /** Who has left the directory, or all groups, loses what was written about him, and his connections. */
   #forget(name: string): void {
-    const { keyspace, table } = this.#host;
+    const { table } = this.#host;
+    const keyspace = this.#keyspace;
     const isKnown = keyspace !== null && directoryRoles(keyspace, name, table) instanceof Set;
     if (isKnown) this.#host.own.run([SET_DIRECTORY_USER, name], () => {});
   }
 
   #enter({ name, done }: Login, wanted: readonly string[]): void {
-    const { keyspace } = this.#host;
+    const keyspace = this.#keyspace;
     const exists = (role: string): boolean =>
       keyspace !== null && rulesOf(keyspace, role) !== undefined;
     const roles = wanted.filter(exists);
@@ -165,7 +161,8 @@ export class DirectoryLogins {
   }
 
   #has(name: string, roles: readonly string[]): boolean {
-    const { keyspace, table } = this.#host;
+    const { table } = this.#host;
+    const keyspace = this.#keyspace;
     const found = keyspace === null ? null : directoryRoles(keyspace, name, table);
     return (
       found instanceof Set && found.size === roles.length && roles.every((one) => found.has(one))
@@ -206,7 +203,8 @@ export class DirectoryLogins {
 
   /** While the login waited, its user may have been deleted, or replaced by a local one. */
   #accept(arrival: Arrival): void {
-    const { keyspace, table } = this.#host;
+    const { table } = this.#host;
+    const keyspace = this.#keyspace;
     const exists =
       keyspace !== null && directoryRoles(keyspace, arrival.name, table) instanceof Set;
     this.#finish(arrival, exists ? 'accepted' : 'refused');

@@ -27,7 +27,7 @@ const CHALLENGE = { 'www-authenticate': 'Basic realm="balsa", charset="UTF-8"' }
 
 type Respond = (response: HttpResponse) => void;
 
-/** `http-port`: probes, metrics, the JSON API and the console. Construct it before the server starts. */
+/** `http-port`: probes, metrics, the JSON API and the console. It opens before the node reads its files. */
 export class HttpPort {
   readonly #server: HttpHost;
   readonly #durations: Durations;

@@ -14,6 +14,10 @@ interface Watched {
   readonly client: () => SimClient;
 }
 
+function sentinelOf(cluster) {
+  return cluster.node(0).server.features.find(({ port }) => port).port.handler;
+}
+
 function start(...options: string[]): Watched {
   const simulation = new Simulation({ seed: 11 });
   const cluster = new SimCluster(simulation, 1, [
@@ -31,7 +35,7 @@ t.test('subscribers that are gone are forgotten', async (t) => {
   const subscriber = client();
   subscriber.send(['SUBSCRIBE', '+switch-master'], () => {});
   simulation.run(simulation.now + 100);
-  const subscriptions = cluster.node(0).server?.sentinel.subscriptions;
+  const subscriptions = sentinelOf(cluster).subscriptions;
   t.equal(subscriptions?.count('channel', '+switch-master'), 1);
   subscriber.close();
   simulation.run(simulation.now + 100);
@@ -43,7 +47,7 @@ t.test('of many names that are asked for, the last ones are kept', async (t) => 
   const program = client();
   const names = Array.from({ length: 70 }, (_, i) => `name${i}`);
   for (const name of [...names, 'name6']) cluster.ask(program, ['SENTINEL', 'MASTER', name]);
-  const known = cluster.node(0).server?.sentinel.asked ?? new Set();
+  const known = sentinelOf(cluster).asked;
   t.equal(known.size, 64);
   t.ok(known.has('name69') && known.has('name6'));
   t.notOk(known.has('name5'));
@@ -62,14 +66,14 @@ t.test('who need not log in gets little memory, and may stay', async (t) => {
   const subscriber = client();
   for (let i = 0; i < 40; i++) subscriber.send(['SUBSCRIBE', `name${i}`], () => {});
   simulation.run(simulation.now + 100);
-  const { subscriptions } = cluster.node(0).server?.sentinel ?? {};
+  const { subscriptions } = sentinelOf(cluster);
   t.equal(subscriptions?.names('channel').length, 16);
 });
 
 t.test('questions wait no longer than there is no leader, also if it is the old one', (t) => {
   const { simulation, cluster } = start();
   let isAnswered = false;
-  cluster.node(0).server?.sentinel.whenLed(() => {
+  sentinelOf(cluster).whenLed(() => {
     isAnswered = true;
   });
   simulation.run(simulation.now + 500);

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import t from 'tap';
-import { readTable } from '../../../tools/released/facades.ts';
+import { isIn, readTable } from '../../../tools/released/facades.ts';
 import { inCheckout } from '../../checkout.ts';
 
 /** Importing one of these would run it. */
@@ -41,9 +41,10 @@ t.test('modules that no release has exposed cannot be imported', async (t) => {
 
 t.test('the table of moves is only about released names', async (t) => {
   const released = new Map(modules.map(([module, ...names]) => [module, names]));
-  const stray = readTable('moved').filter(
-    ([module, , ...names]) =>
-      !released.has(module) || !names.every((name) => released.get(module).includes(name)),
+  const stray = readTable('moved').filter(([module, , ...names]) =>
+    released.has(module)
+      ? !names.every((name) => released.get(module).includes(name))
+      : !modules.some(([one]) => isIn(one, module)),
   );
   t.same(stray, []);
 });

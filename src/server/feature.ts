@@ -1,0 +1,33 @@
+/** The seams through which features extend a server. The server imports no feature: it is given a list. */
+import type { Settings } from '../config/settings.ts';
+import type { Access, ExternalLogins } from './access/access.ts';
+import type { DataPort } from './data-port.ts';
+import type { FeaturePort, Listeners } from './listeners.ts';
+import type { ViewHost } from './local/view.ts';
+import type { Sessions } from './sessions.ts';
+import type { StandalonePort } from './standalone/standalone-port.ts';
+
+/** The parts of a server that features may use. It is a plain record, so a feature can add parts of its own. */
+export interface Core extends ViewHost {
+  readonly access: Access;
+  readonly sessions: Sessions;
+  readonly listeners: Listeners;
+  readonly dataPort: DataPort;
+  readonly standalone: StandalonePort;
+}
+
+/** What one feature adds. To hear what happens to the server, it also listens to `Core.events`. */
+export interface Feature {
+  /** A further port that speaks RESP. */
+  readonly port?: FeaturePort;
+  /** Opens what else it listens on, before the node reads its files. `ready` gets why it cannot, or null. */
+  open?(ready: (error: Error | null) => void): void;
+  /** Returns why these settings cannot be used, or null. It is asked at the start and by CONFIG SET. */
+  settingsProblem?(settings: Settings): string | null;
+  readonly services?: Services;
+}
+
+/** What the server itself calls. At most one feature provides each, and the server works without any. */
+export interface Services {
+  readonly logins?: ExternalLogins;
+}
