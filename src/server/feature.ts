@@ -7,7 +7,7 @@ import type { ViewHost } from './local/view.ts';
 import type { Sessions } from './sessions.ts';
 import type { StandalonePort } from './standalone/standalone-port.ts';
 
-/** The parts of a server that features may use. It is a plain record, so a feature can add parts of its own. */
+/** The parts of a server that features may use. It is a plain record, so a feature can add its own parts. */
 export interface Core extends ViewHost {
   readonly access: Access;
   readonly sessions: Sessions;

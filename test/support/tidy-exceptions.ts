@@ -86,7 +86,7 @@ export const JSON_PARSERS: Readonly<Record<string, number>> = {
   // Clients' documents and requests.
   'src/search/contents/extract.ts': 1,
   'src/keyspace/json/values.ts': 1,
-  'src/server/http/http-port.ts': 1,
+  'src/features/http/http-port.ts': 1,
   // What this node has written itself, and its own package.
   'src/library/installed.ts': 1,
   'src/world/service/source-lines.ts': 1,

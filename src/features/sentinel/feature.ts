@@ -1,5 +1,5 @@
 import type { Core, Feature } from '../../server/feature.ts';
-import { Sentinel } from '../../server/sentinel/sentinel.ts';
+import { Sentinel } from './sentinel.ts';
 
 /** Answers like Redis Sentinel on `raft.sentinel-port`, for programs that ask there who leads. */
 export function sentinel(core: Core): Feature {

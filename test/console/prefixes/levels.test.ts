@@ -8,7 +8,7 @@ import {
   rowsOf,
 } from '../../../console/prefixes/levels.ts';
 import { globMatches } from '../../../src/commands/glob.ts';
-import { escaped, patternOf } from '../../../src/server/http/data/escapes.ts';
+import { escaped, patternOf } from '../../../src/features/http/data/escapes.ts';
 import type { KeyView, PrefixView } from '../../../src/status/api-data-types.ts';
 
 const key = (name: string): KeyView => ({

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { formattedDocument, formattedJson, indented } from '../../../console/values/json.ts';
-import { escaped } from '../../../src/server/http/data/escapes.ts';
+import { escaped } from '../../../src/features/http/data/escapes.ts';
 
 /** Returns a stored text as the API sends it. */
 const sent = (text: string): string => escaped(Buffer.from(text).toString('latin1'));

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { SESSION_IDLE_MS } from '../../../src/server/http/logins.ts';
+import { SESSION_IDLE_MS } from '../../../src/features/http/logins.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { pass } from '../scene.ts';
 import { SimCluster } from '../sim-cluster.ts';

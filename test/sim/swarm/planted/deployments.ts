@@ -1,11 +1,11 @@
 /** Bugs in the features of deployments. `deployments/features.test.ts` plays these runs without them. */
 import { Connection } from '../../../../src/client/connection.ts';
+import { DirectoryLogins } from '../../../../src/features/ldap/directory-logins.ts';
+import { SentinelView } from '../../../../src/features/sentinel/view.ts';
 import { RdbEnvelope } from '../../../../src/redis-files/rdb-writer.ts';
 import { Freshness } from '../../../../src/replica/reads/freshness.ts';
 import { Replica } from '../../../../src/replica/replica.ts';
 import { Access } from '../../../../src/server/access/access.ts';
-import { DirectoryLogins } from '../../../../src/server/access/directory-logins.ts';
-import { SentinelView } from '../../../../src/server/sentinel/view.ts';
 import { type Bug, type Bugs, inScenario } from './bug.ts';
 
 /** A call to another server is answered with OK, but not sent. */

@@ -1,4 +1,4 @@
-import type { Core } from '../feature.ts';
+import type { Core } from '../../server/feature.ts';
 
 /** What the HTTP port needs of its server. */
 export type HttpHost = Core;

@@ -5,10 +5,10 @@ import type { LoginOutcome, NamedLogin } from '../../commands/local.ts';
 import { parseGroupRoles } from '../../config/formats.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import type { ExternalLogins } from '../../server/access/access.ts';
+import type { Shared } from '../../server/node/shared.ts';
 import type { DirectoryAnswer } from '../../world/directory.ts';
 import type { Timer } from '../../world/world.ts';
-import type { Shared } from '../node/shared.ts';
-import type { ExternalLogins } from './access.ts';
 
 /** How many people the directory is asked about at once, and how many more wait for that. */
 const MAX_QUESTIONS = 8;

@@ -1,8 +1,8 @@
 import { addressText } from '../../base/address.ts';
+import type { PeerQuestions } from '../../server/status/peer-questions.ts';
+import type { Answer, Question } from '../../server/status/questions.ts';
 import type { Permission, StatsView } from '../../status/api-types.ts';
 import { pointOf, type Sample } from '../../status/samples.ts';
-import type { PeerQuestions } from '../status/peer-questions.ts';
-import type { Answer, Question } from '../status/questions.ts';
 import { ClusterHealth } from './cluster-health.ts';
 import { ClusterStats } from './cluster-stats.ts';
 import { commandDocs } from './command-docs.ts';

@@ -1,4 +1,4 @@
-import type { PeerQuestions } from '../status/peer-questions.ts';
+import type { PeerQuestions } from '../../server/status/peer-questions.ts';
 import type { HttpHost } from './host.ts';
 
 /** Milliseconds for the leader's answer, and then to apply what it names; within a probe's time. */

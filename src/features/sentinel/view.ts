@@ -1,7 +1,7 @@
 import type { ClusterFacts, LocalSubscriptions } from '../../commands/local.ts';
-import type { Admin } from '../local/admin.ts';
-import { LocalView, type ViewHost } from '../local/view.ts';
-import { announced } from '../policy/announcements.ts';
+import type { Admin } from '../../server/local/admin.ts';
+import { LocalView, type ViewHost } from '../../server/local/view.ts';
+import { announced } from '../../server/policy/announcements.ts';
 
 /** What INFO shows here of the node itself. */
 const SECTIONS: readonly string[] = ['server', 'clients', 'cpu', 'stats'];

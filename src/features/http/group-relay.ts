@@ -1,5 +1,5 @@
-import { type Gathered, OLDER_RELEASE_TEXT } from '../standalone/all-nodes.ts';
-import type { Answer } from '../status/questions.ts';
+import { type Gathered, OLDER_RELEASE_TEXT } from '../../server/standalone/all-nodes.ts';
+import type { Answer } from '../../server/status/questions.ts';
 import type { HttpHost } from './host.ts';
 import { denial } from './permissions.ts';
 import { type Call, type Done, parameterProblem, type Route } from './route.ts';

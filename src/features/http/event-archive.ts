@@ -1,5 +1,5 @@
+import type { PeerQuestions } from '../../server/status/peer-questions.ts';
 import type { ClusterEvent } from '../../status/types.ts';
-import type { PeerQuestions } from '../status/peer-questions.ts';
 import type { HttpHost } from './host.ts';
 
 /** Milliseconds between copies of the other members' events, and to wait for them. */

@@ -1,4 +1,4 @@
-import { type Excerpt, excerpt } from '../../../../src/server/http/data/excerpts.ts';
+import { type Excerpt, excerpt } from '../../../../src/features/http/data/excerpts.ts';
 
 export type Plain = string | number | null | readonly Plain[];
 

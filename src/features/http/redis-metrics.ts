@@ -1,6 +1,6 @@
+import type { CommandTime } from '../../server/observe/command-time.ts';
 import type { NodeStatus } from '../../status/types.ts';
 import type { MetricFamily, MetricValue } from '../../world/http/http.ts';
-import type { CommandTime } from '../observe/command-time.ts';
 import type { HttpHost } from './host.ts';
 import { counter, gauge } from './metric-families.ts';
 

@@ -1,5 +1,6 @@
 import { addressText } from '../../base/address.ts';
 import { tlsSettingsOf } from '../../base/tls-settings.ts';
+import type { PeerQuestions } from '../../server/status/peer-questions.ts';
 import type { SessionView } from '../../status/api-types.ts';
 import { COPIED } from '../../status/readiness.ts';
 import {
@@ -9,7 +10,6 @@ import {
   jsonResponse,
   textResponse,
 } from '../../world/http/http.ts';
-import type { PeerQuestions } from '../status/peer-questions.ts';
 import { addAnswerers } from './answerers.ts';
 import { Api } from './api.ts';
 import { Durations } from './durations.ts';

@@ -1,5 +1,6 @@
 import { addressText } from '../../base/address.ts';
 import { assert } from '../../base/assert.ts';
+import type { PeerQuestions } from '../../server/status/peer-questions.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { normalized, type SlotRange, without } from '../../slots/ranges.ts';
 import { groupOf, heldBy, type SlotState } from '../../slots/state.ts';
@@ -7,7 +8,6 @@ import type { ClusterView, GroupView } from '../../status/api-types.ts';
 import { type GroupSurvey, type Health, judgeCluster } from '../../status/cluster-health.ts';
 import { type Problem, shortId, stopsWrites } from '../../status/problems.ts';
 import type { GroupReports, NodeStatus } from '../../status/types.ts';
-import type { PeerQuestions } from '../status/peer-questions.ts';
 import type { OwnHealth } from './health-metrics.ts';
 import type { HttpHost } from './host.ts';
 import type { OtherGroups } from './other-groups.ts';

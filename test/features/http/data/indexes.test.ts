@@ -1,5 +1,5 @@
 import t from 'tap';
-import { indexOf } from '../../../../src/server/http/data/indexes.ts';
+import { indexOf } from '../../../../src/features/http/data/indexes.ts';
 import { type Plain, replyOf } from './replies.ts';
 
 const withErrors = (count: number, reason: string, key: string): Plain => [

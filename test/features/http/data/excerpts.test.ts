@@ -1,7 +1,11 @@
 import { createHash } from 'node:crypto';
 import t from 'tap';
-import { cliOutput } from '../../../../src/server/http/data/cli-output.ts';
-import { type Excerpt, ExcerptReader, excerpt } from '../../../../src/server/http/data/excerpts.ts';
+import { cliOutput } from '../../../../src/features/http/data/cli-output.ts';
+import {
+  type Excerpt,
+  ExcerptReader,
+  excerpt,
+} from '../../../../src/features/http/data/excerpts.ts';
 
 function read(text: string, step: number, limits = { items: 1e6, bytes: 1e6 }): Excerpt[] {
   const replies: Excerpt[] = [];

@@ -1,4 +1,4 @@
-import type { Answer } from '../../status/questions.ts';
+import type { Answer } from '../../../server/status/questions.ts';
 import type { HttpHost } from '../host.ts';
 import type { Route } from '../route.ts';
 import { DataRequest, type Dialogue, RequestError } from './dialogue.ts';

@@ -1,4 +1,4 @@
-import type { Answer, Question } from '../../status/questions.ts';
+import type { Answer, Question } from '../../../server/status/questions.ts';
 import type { HttpHost } from '../host.ts';
 import { readable } from '../permissions.ts';
 import { unescaped } from './escapes.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { matchesIn } from '../../../../src/server/http/data/index-search.ts';
+import { matchesIn } from '../../../../src/features/http/data/index-search.ts';
 import { type Plain, replyOf } from './replies.ts';
 
 /** Returns each match as its key, its score and the values of its fields. */

@@ -1,4 +1,5 @@
 import type { Reply } from '../../resp/reply.ts';
+import type { Answer, Answerer, Question } from '../../server/status/questions.ts';
 import type { CommandView } from '../../status/api-data-types.ts';
 import type {
   ClientView,
@@ -7,7 +8,6 @@ import type {
   SettingView,
   SlowCommandView,
 } from '../../status/api-types.ts';
-import type { Answer, Answerer, Question } from '../status/questions.ts';
 import { type History, INTERVALS } from './history.ts';
 import type { HttpHost } from './host.ts';
 import { denial, readable } from './permissions.ts';

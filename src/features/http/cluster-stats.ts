@@ -1,8 +1,8 @@
 import { fanOut } from '../../client/fan-out.ts';
+import type { PeerQuestions } from '../../server/status/peer-questions.ts';
+import type { Answer, Question } from '../../server/status/questions.ts';
 import type { ClusterStatsView } from '../../status/api-types.ts';
 import { byDatabase, ofCluster, ofGroup, pointOf, type Sample } from '../../status/samples.ts';
-import type { PeerQuestions } from '../status/peer-questions.ts';
-import type { Answer, Question } from '../status/questions.ts';
 import type { HttpHost } from './host.ts';
 import type { OtherGroups } from './other-groups.ts';
 

@@ -1,6 +1,6 @@
 import { encodeCommand } from '../../../resp/command-encoder.ts';
+import type { Session } from '../../../server/session/session.ts';
 import type { Address, Socket, SocketEvents, Timer } from '../../../world/world.ts';
-import type { Session } from '../../session/session.ts';
 import type { HttpHost } from '../host.ts';
 import { type Excerpt, type ExcerptLimits, ExcerptReader, excerpt } from './excerpts.ts';
 

@@ -1,6 +1,6 @@
+import type { Answer, Question } from '../../server/status/questions.ts';
 import type { Permission } from '../../status/api-types.ts';
 import type { Address } from '../../world/world.ts';
-import type { Answer, Question } from '../status/questions.ts';
 import { INTERVALS } from './history.ts';
 
 /** A question without its kind. */

@@ -1,9 +1,14 @@
 import { Malformed, readPeerJson } from '../../base/peer-json/read.ts';
 import type { CallOptions, GroupClient } from '../../client/group-client.ts';
 import type { Reply } from '../../resp/reply.ts';
+import {
+  type Answer,
+  checkedAnswer,
+  malformedAnswer,
+  type Question,
+} from '../../server/status/questions.ts';
 import type { Sample } from '../../status/samples.ts';
 import type { GroupReports } from '../../status/types.ts';
-import { type Answer, checkedAnswer, malformedAnswer, type Question } from '../status/questions.ts';
 import type { HttpHost } from './host.ts';
 
 /** Milliseconds to wait for a group: the first time, when there is no connection yet, and later. */

@@ -6,7 +6,7 @@ import {
   quoted,
   unescaped,
   wordsOf,
-} from '../../../../src/server/http/data/escapes.ts';
+} from '../../../../src/features/http/data/escapes.ts';
 
 const utf8 = (text: string): string => Buffer.from(text).toString('latin1');
 

@@ -1,9 +1,9 @@
 import { addressText } from '../../base/address.ts';
 import type { LoginOutcome, NamedLogin } from '../../commands/local.ts';
+import type { Session, Transport } from '../../server/session/session.ts';
 import type { HttpRequest } from '../../world/http/http.ts';
 import { hashOfPassword } from '../../world/proof.ts';
 import { randomDigits } from '../../world/random-digits.ts';
-import type { Session, Transport } from '../session/session.ts';
 import type { HttpHost } from './host.ts';
 
 const DEFAULT_USER = 'default';
