@@ -47,7 +47,15 @@ export const READER_CANNOT_LEAD: ErrorReply = new ErrorReply(
 /** Returns the reply to a command that has thrown. A failed assertion is thrown again, and stops the node. */
 export function replyToBug(logger: Logger, command: string, error: unknown): ErrorReply {
   if (error instanceof Overspent) return error.reply;
+  if (error instanceof MissingFeature) return new ErrorReply(error.message);
   if (error instanceof AssertionError) throw error;
   logger.bug(`the command ${command}`, error);
   return new ErrorReply('ERR internal error, see the log of this node');
+}
+
+class MissingFeature extends Error {}
+
+/** Ends a local command that needs a feature which this server was constructed without. */
+export function missing(feature: string): never {
+  throw new MissingFeature(`ERR this server runs without ${feature}`);
 }

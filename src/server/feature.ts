@@ -1,8 +1,14 @@
 /** The seams through which features extend a server. The server imports no feature: it is given a list. */
+
+import type { LocalNode } from '../commands/local.ts';
 import type { Settings } from '../config/settings.ts';
 import type { Access, ExternalLogins } from './access/access.ts';
 import type { DataPort } from './data-port.ts';
+import type { Interceptor } from './dispatch/interceptor.ts';
+import type { WriteBackpressure } from './dispatch/write-backpressure.ts';
+import type { IndexMemoryOf } from './eviction/index-memory.ts';
 import type { FeaturePort, Listeners } from './listeners.ts';
+import type { SectionFields } from './local/info-sections.ts';
 import type { ViewHost } from './local/view.ts';
 import type { Sessions } from './sessions.ts';
 import type { StandalonePort } from './standalone/standalone-port.ts';
@@ -10,6 +16,7 @@ import type { StandalonePort } from './standalone/standalone-port.ts';
 /** The parts of a server that features may use. It is a plain record, so a feature can add its own parts. */
 export interface Core extends ViewHost {
   readonly access: Access;
+  readonly backpressure: WriteBackpressure;
   readonly sessions: Sessions;
   readonly listeners: Listeners;
   readonly dataPort: DataPort;
@@ -18,6 +25,9 @@ export interface Core extends ViewHost {
 
 /** What one feature adds. To hear what happens to the server, it also listens to `Core.events`. */
 export interface Feature {
+  readonly interceptor?: Interceptor;
+  /** Further sections of INFO, by name. `INFO x` shows all whose names begin with `x_`. */
+  readonly info?: SectionFields;
   /** A further port that speaks RESP. */
   readonly port?: FeaturePort;
   /** Opens what else it listens on, before the node reads its files. `ready` gets why it cannot, or null. */
@@ -30,4 +40,6 @@ export interface Feature {
 /** What the server itself calls. At most one feature provides each, and the server works without any. */
 export interface Services {
   readonly logins?: ExternalLogins;
+  readonly cursors?: LocalNode['cursors'];
+  readonly indexMemory?: IndexMemoryOf;
 }

@@ -17,6 +17,7 @@ import { Dispatcher } from './dispatch/dispatch.ts';
 import { ElectionHold } from './dispatch/election-hold.ts';
 import { NodeFacts } from './dispatch/facts.ts';
 import { FairTurns } from './dispatch/fair-turns.ts';
+import type { Interceptor } from './dispatch/interceptor.ts';
 import { Reads } from './dispatch/reads.ts';
 import { Returns } from './dispatch/returns.ts';
 import { WaitingList } from './dispatch/waiting.ts';
@@ -48,8 +49,6 @@ import { ProxyObservation } from './proxy/observation.ts';
 import { Exchange } from './pubsub/exchange.ts';
 import { ReplicaListener } from './replica-listener.ts';
 import { Replication } from './replication/replication.ts';
-import { Cursors } from './search/cursors.ts';
-import { Lifetimes } from './search/lifetimes.ts';
 import { Clients, clientIdBase } from './session/clients.ts';
 import { Complaints } from './session/complaints.ts';
 import { Output } from './session/output.ts';
@@ -94,7 +93,6 @@ export class Server {
   readonly proxy: ProxyClient;
   readonly groups: Groups;
   readonly own: OwnCommands;
-  readonly cursors: Cursors = new Cursors(this);
   readonly staleness: StalenessBound = new StalenessBound(this);
   readonly demotion: Demotion;
   readonly admin: Admin;
@@ -115,6 +113,7 @@ export class Server {
   readonly witnesses: Witnesses;
   readonly lifecycle: Lifecycle;
   readonly features: Feature[] = [];
+  readonly interceptors: readonly Interceptor[];
   readonly services: Services = {};
   readonly #output: Output;
   readonly #complaints: Complaints;
@@ -151,7 +150,6 @@ export class Server {
     this.proxy = new ProxyClient(this, new ProxyObservation(this));
     this.groups = new Groups(this);
     this.own = new OwnCommands(this);
-    new Lifetimes(this);
     this.demotion = new Demotion(this);
     this.admin = new Admin(this, this.table);
     this.reads = new Reads(this);
@@ -178,6 +176,7 @@ export class Server {
     new Voucher(this, setup.vouch);
     this.lifecycle = new Lifecycle(this, this.#output, setup);
     this.features.push(...setup.features({ ...this }));
+    this.interceptors = this.features.flatMap(({ interceptor }) => interceptor ?? []);
     for (const { services } of this.features) Object.assign(this.services, services);
     config.onChange((name) => this.#reconfigure(name));
   }

@@ -1,12 +1,7 @@
 import { assert, unreachable } from '../../base/assert.ts';
 import type { UnixMs } from '../../base/ids.ts';
 import { OUTAGE_TEXTS } from '../../base/protocol-texts.ts';
-import {
-  type CommandFlag,
-  checksRights,
-  type DataCommand,
-  type LocalCommand,
-} from '../../commands/command.ts';
+import type { CommandFlag, DataCommand, LocalCommand } from '../../commands/command.ts';
 import { arityError, isAbove, LevelError } from '../../commands/command-table.ts';
 import { isPing } from '../../commands/cross-group/format.ts';
 import { notRun, replyInPause } from '../../commands/cross-group/verdict.ts';
@@ -22,7 +17,6 @@ import { ErrorReply, isError, QUEUED, type Reply } from '../../resp/reply.ts';
 import { SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import { NOT_SENT } from '../errors.ts';
 import type { ServerEvents } from '../node/events.ts';
-import type { OwnCommands } from '../node/own-commands.ts';
 import { redirect } from '../node/redirect.ts';
 import type { AdvancingTime, Shared } from '../node/shared.ts';
 import { decodeCommand } from '../observe/carried.ts';
@@ -31,9 +25,6 @@ import type { ProxyClient } from '../proxy/client.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
 import { ScriptAdmission } from '../scripts/admission.ts';
 import { type PlannerHost, ScriptPlanner } from '../scripts/planner.ts';
-import type { Cursors } from '../search/cursors.ts';
-import { drive } from '../search/driver.ts';
-import { Indexer, lacksIndex } from '../search/indexer.ts';
 import { Explicit, Internal, ownCommand } from '../session/internal.ts';
 import type { Receiver } from '../session/receiver.ts';
 import type { PendingReply, Session } from '../session/session.ts';
@@ -56,6 +47,7 @@ import { Pause } from './pause.ts';
 import { firstKeySlot, lockOf, slotRefusal } from './read-slots.ts';
 import type { Reads } from './reads.ts';
 import { isRepeatable } from './repeats.ts';
+import type { Refusal } from './route.ts';
 import { Router, type RouterHost } from './router.ts';
 import { needsAllGroups } from './slot-routes.ts';
 import type { Task } from './task.ts';
@@ -73,8 +65,6 @@ export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
   readonly proxy: ProxyClient;
   readonly facts: NodeFacts;
   readonly demotion: Demotion;
-  readonly own: OwnCommands;
-  readonly cursors: Cursors;
   readonly waiting: WaitingList;
   readonly backpressure: WriteBackpressure;
   readonly access: PlannerHost['access'] &
@@ -99,7 +89,6 @@ export class Dispatcher {
   readonly #writes: Writes;
   readonly #tasks: TaskMaker;
   readonly #followerReads: FollowerReads;
-  readonly #indexer: Indexer;
   readonly pause: Pause;
 
   constructor(host: DispatchHost, fairTurns: FairTurns) {
@@ -107,7 +96,6 @@ export class Dispatcher {
     this.#catchUp = new CatchUp(host);
     this.#tasks = new TaskMaker(host);
     this.#followerReads = new FollowerReads(host, this.#tasks);
-    this.#indexer = new Indexer(host);
     this.#router = new Router(host, fairTurns);
     this.#planner = new ScriptPlanner(host);
     this.#admission = new ScriptAdmission(host);
@@ -302,8 +290,8 @@ export class Dispatcher {
       case 'proxy':
         this.#proxy(session, task);
         break;
-      case 'driven':
-        drive(this.#host, session, task.args);
+      case 'delegate':
+        route.run(session, task);
         break;
       case 'bounce':
         session.remote?.bounce();
@@ -398,10 +386,10 @@ export class Dispatcher {
       this.#wait(session, task, EARLIER_COMMANDS);
       return;
     }
-    const obstacle =
-      (command.kind !== 'local' && checksRights(command)
-        ? this.#indexer.admit(replica, { command, request }, lastWait(session))
-        : null) ?? (meetsLocks ? locks.admit(replica, task, request, lastWait(session)) : null);
+    let obstacle: Wait | Refusal | null = null;
+    for (const interceptor of this.#host.interceptors)
+      obstacle ??= interceptor.admit?.(replica, session, task, request) ?? null;
+    obstacle ??= meetsLocks ? locks.admit(replica, task, request, lastWait(session)) : null;
     if (obstacle !== null) {
       if (obstacle.kind === 'wait') this.#wait(session, task, obstacle);
       else this.#answer(session, task, obstacle.reply);
@@ -447,7 +435,8 @@ export class Dispatcher {
     const args = decodeCommand(body);
     pending.request = access.refuseLate(pending, args) ?? this.#tasks.parse(command, args);
     if (isError(pending.request)) return pending.request;
-    if (command.kind !== 'local' && lacksIndex(this.#replica(), command, args)) return undefined;
+    if (command.kind !== 'local' && this.#router.needsLeader(this.#replica(), command, args, false))
+      return undefined;
     pending.isRestricted =
       command.kind !== 'local' && command.runsOthers === true && access.restricts(pending);
     pending.time = time;

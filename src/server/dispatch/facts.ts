@@ -6,7 +6,6 @@ import { keysOfCommand } from '../../commands/slots/keys-of.ts';
 import { EMPTY_BYTES } from '../../keyspace/state.ts';
 import type { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
-import { indexesOf } from '../../search/contents/indexes.ts';
 import { MEMORY_FULL } from '../errors.ts';
 import { Evictor, type EvictorHost } from '../eviction/evictor.ts';
 import { evictionOrder } from '../eviction/victims.ts';
@@ -24,7 +23,10 @@ const TELL_CHANGE = 1 / 8;
 /** In ms: between two reports of the measured limit, which swings under load. */
 const TELL_LIMIT_INTERVAL = 60_000;
 
-interface FactsHost extends Shared, MinReplicasHost, Pick<EvictorHost, 'backpressure'> {
+interface FactsHost
+  extends Shared,
+    MinReplicasHost,
+    Pick<EvictorHost, 'backpressure' | 'services'> {
   readonly table: CommandTable;
   readonly access: GateFacts['access'];
   readonly groups: { readonly store: { readonly isAwaited: boolean } };
@@ -71,10 +73,8 @@ export class NodeFacts implements GateFacts {
       statistics: server.statistics,
       now: () => server.now(),
       unappliedBytes: () => server.node.replica?.unappliedBytes ?? 0,
-      cellBytes: () => {
-        const keyspace = server.node.replica?.keyspace;
-        return keyspace === undefined ? 0 : keyspace.cellBytes + indexesOf(keyspace).bytes;
-      },
+      cellBytes: () =>
+        (server.node.replica?.keyspace.cellBytes ?? 0) + (this.evictor.indexes?.bytes ?? 0),
       applied: () => server.node.replica?.applied ?? 0,
       deadBytes: () => (this.#canSave ? (server.node.replica?.keyspace.changes.deadBytes ?? 0) : 0),
       save: () => {

@@ -3,7 +3,6 @@ import { NO_NODE } from '../../base/ids.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
-import { differsFromLog } from '../../commands/search/settings.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
@@ -15,14 +14,13 @@ import type { Node } from '../node/node.ts';
 import { isLockedSince } from '../policy/staleness.ts';
 import { overduePop } from '../proxy/overdue-pops.ts';
 import { mayTryOnFollower } from '../scripts/on-follower.ts';
-import { isDriven } from '../search/driver.ts';
-import { lacksIndex } from '../search/indexer.ts';
 import type { Session } from '../session/session.ts';
 import { EARLIER_COMMANDS, type Wait } from '../session/wait.ts';
 import { type FollowingGate, routeOfCopy } from './copy-routes.ts';
 import type { ElectionHold } from './election-hold.ts';
 import type { FairTurns } from './fair-turns.ts';
 import type { GateFacts } from './gates.ts';
+import type { Interceptor } from './interceptor.ts';
 import type { Reads } from './reads.ts';
 import type { Route } from './route.ts';
 import { PROXY } from './route.ts';
@@ -36,7 +34,6 @@ const HERE: Route = { kind: 'here' };
 const STALE_READ: Route = { kind: 'stale-read' };
 const FOLLOWER_READ: Route = { kind: 'follower-read' };
 const REDIRECT: Route = { kind: 'redirect' };
-const DRIVEN: Route = { kind: 'driven' };
 const CLOSE: Route = { kind: 'close' };
 
 export interface RouterHost {
@@ -51,6 +48,7 @@ export interface RouterHost {
   readonly demotion: { readonly isInGrace: boolean };
   readonly backpressure: { readonly isOn: boolean; readonly wait: Wait };
   readonly held: ElectionHold;
+  readonly interceptors: readonly Interceptor[];
 }
 
 /** Decides where a dataset command goes. It sends, holds and answers nothing itself. */
@@ -81,13 +79,10 @@ export class Router {
     const { refusal } = groups.quarantine;
     if (refusal !== null && session.transport.kind !== 'own')
       return { kind: 'refuse', reply: refusal };
-    const isOfSearch = task.command.group === 'search';
-    if (
-      isOfSearch &&
-      isDriven(task.command, task.args, replica.keyspace.level) &&
-      session.transport.kind === 'socket'
-    )
-      return session.pending > 0 ? EARLIER_COMMANDS : DRIVEN;
+    for (const interceptor of this.#host.interceptors) {
+      const route = interceptor.route?.(replica, session, task) ?? null;
+      if (route !== null) return route;
+    }
     const { slots } = replica.keyspace;
     if (slots !== null) {
       const route = routeBySlot(this.#host, replica, slots, session, task);
@@ -176,7 +171,7 @@ export class Router {
     const { reads, facts } = this.#host;
     if (!session.readOnly || internal !== null || waits) return false;
     if (command.kind === 'local' || publishes(command)) return false;
-    if (lacksIndex(replica, command, task.args)) return false;
+    if (this.needsLeader(replica, command, task.args, false)) return false;
     const isBehind = replica.applied < session.lastWrite;
     const runsNow = session.pending === 0 && !isBehind;
     if (command.kind === 'write' && !(runsNow && mayTryOnFollower(replica.keyspace, command))) {
@@ -210,9 +205,20 @@ export class Router {
     if (command.runsOthers === true || command.isOfNode === true) return false;
     if (!command.flags.includes('readonly') || replica.keyspace.level === FIRST_LEVEL) return false;
     if (replica.snapshots.isLoading || replica.readIndexes.isStalled) return false;
-    // A change of the settings may be on its way through the log.
-    if (command.usesIndex !== undefined && differsFromLog(settings, replica.keyspace)) return false;
-    return !reads.needsTime(command, args, session.db) && !lacksIndex(replica, command, args);
+    return (
+      !reads.needsTime(command, args, session.db) && !this.needsLeader(replica, command, args, true)
+    );
+  }
+
+  needsLeader(
+    replica: Replica,
+    command: DataCommand,
+    args: Args,
+    isLinearizable: boolean,
+  ): boolean {
+    return this.#host.interceptors.some((one) =>
+      one.needsLeader?.(replica, command, args, isLinearizable),
+    );
   }
 
   /** Commands without keys may arrive anywhere: cluster clients do not follow redirects for them. */

@@ -4,10 +4,10 @@ import type { Settings } from '../../config/settings.ts';
 import { EMPTY_BYTES } from '../../keyspace/state.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
-import { indexesOf } from '../../search/contents/indexes.ts';
 import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
 import type { World } from '../../world/world.ts';
 import type { ServerEvents } from '../node/events.ts';
+import type { IndexMemory, IndexMemoryOf } from './index-memory.ts';
 import { evictable, evictionOrder, Victims } from './victims.ts';
 
 /** Writes wait while the dataset is above the limit by more than this part of it. */
@@ -16,6 +16,7 @@ const TOLERATED_PART = 1 / 64;
 const MAX_CHOSEN = 8000;
 
 export interface EvictorHost {
+  readonly services: { readonly indexMemory?: IndexMemoryOf };
   readonly world: World;
   readonly events: ServerEvents;
   readonly settings: Settings;
@@ -57,13 +58,18 @@ export class Evictor {
     host.events.closing.add(() => host.world.background.cancel(this.#task));
   }
 
+  get indexes(): IndexMemory | undefined {
+    const { node, services } = this.#host;
+    return node.replica === null ? undefined : services.indexMemory?.(node.replica.keyspace);
+  }
+
   /** What counts against `maxmemory`: the dataset, and this node's indexes. */
   get used(): number {
     const keyspace = this.#host.node.replica?.keyspace;
     if (keyspace === undefined) return EMPTY_BYTES;
     // An import was admitted for the size of its keys. Nothing else may make it evict what it loads.
     if (keyspace.isImporting) return keyspace.bytes - keyspace.replaced.bytes;
-    return keyspace.bytes + indexesOf(keyspace).memory.usedBytes;
+    return keyspace.bytes + (this.indexes?.memory.usedBytes ?? 0);
   }
 
   get peak(): number {
@@ -89,7 +95,7 @@ export class Evictor {
   get #isEvicting(): boolean {
     const { settings, node } = this.#host;
     if (node.replica === null || evictionOrder(settings) === null) return false;
-    const { fixedBytes } = indexesOf(node.replica.keyspace).memory;
+    const fixedBytes = this.indexes?.memory.fixedBytes ?? 0;
     return fixedBytes === 0 || EMPTY_BYTES + fixedBytes < this.limit;
   }
 
@@ -174,9 +180,9 @@ export class Evictor {
     return this.#isEvicting ? this.used - this.limit : 0;
   }
 
-  #awaitsEntries({ raft, applied, keyspace }: Replica): boolean {
+  #awaitsEntries({ raft, applied }: Replica): boolean {
     if (raft.term !== this.#term) return false;
-    return (indexesOf(keyspace).bytes > 0 ? this.#indexedUpTo : applied) < this.#index;
+    return ((this.indexes?.bytes ?? 0) > 0 ? this.#indexedUpTo : applied) < this.#index;
   }
 
   /** Returns whether the slice has ended before enough keys were chosen. */
@@ -187,9 +193,9 @@ export class Evictor {
     this.#goal = 0;
     if (replica === null || this.#excess <= 0 || !mayEvict(replica) || this.#awaitsExpiry)
       return false;
-    if (this.#awaitsEntries(replica)) victims.resume(replica.keyspace);
+    if (this.#awaitsEntries(replica)) victims.resume(replica.keyspace, this.indexes);
     else {
-      victims.begin(replica.keyspace);
+      victims.begin(replica.keyspace, this.indexes);
       goal = this.#excess;
     }
     while (victims.freed < goal && victims.count < MAX_CHOSEN) {

@@ -3,10 +3,10 @@ import { Prng } from '../../base/prng.ts';
 import type { EvictionPolicy } from '../../config/settings.ts';
 import type { Candidates, EvictionOrder } from '../../keyspace/candidates.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { indexesOf } from '../../search/contents/indexes.ts';
 import type { Ledger } from '../../slots/commit/ledger.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import type { Slice } from '../../world/background/budget.ts';
+import type { IndexMemory } from './index-memory.ts';
 import { EvictionPool } from './pool.ts';
 
 /** Bounds of one entry, which all nodes must apply without a pause. One key is always allowed. */
@@ -65,8 +65,7 @@ export class Victims {
   #words: string[] = [];
   #slots: SlotView | null = null;
   #ledger: Ledger | null = null;
-  /** Null: there are none. */
-  #indexes: { bytesOf(key: string): number } | null = null;
+  #indexes: IndexMemory | null = null;
   /** This choice has passed over a key that a transaction across groups has locked. */
   hasMetLock = false;
   /** Bytes that the keys of this choice take, also in indexes. */
@@ -77,8 +76,8 @@ export class Victims {
   }
 
   /** All keys chosen earlier are gone, or stay. */
-  begin(keyspace: Keyspace): void {
-    this.resume(keyspace);
+  begin(keyspace: Keyspace, indexes?: IndexMemory): void {
+    this.resume(keyspace, indexes);
     this.hasMetLock = false;
     this.#chosen.clear();
     this.freed = 0;
@@ -90,11 +89,11 @@ export class Victims {
   }
 
   /** The choice goes on in a later turn. */
-  resume(keyspace: Keyspace): void {
+  resume(keyspace: Keyspace, indexes?: IndexMemory): void {
     this.#databases = keyspace.databases().map(({ candidates }) => candidates);
     this.#slots = keyspace.slots;
     this.#ledger = keyspace.crossGroup.ledger;
-    this.#indexes = indexesOf(keyspace).bytes > 0 ? indexesOf(keyspace) : null;
+    this.#indexes = indexes !== undefined && indexes.bytes > 0 ? indexes : null;
   }
 
   /**

@@ -19,6 +19,9 @@ import type { Saving } from './saving.ts';
 /** Names and values, in display order. */
 export type Fields = readonly (readonly [string, string | number])[];
 
+/** What sections of INFO show, by their names. */
+export type SectionFields = Readonly<Record<string, (source: InfoSource) => Fields>>;
+
 /** What INFO reports on. */
 export interface InfoSource extends StatusSource {
   readonly admin: Admin;
@@ -26,6 +29,7 @@ export interface InfoSource extends StatusSource {
   readonly saving: Saving;
   readonly witnesses: StatusSource['witnesses'] & { readonly fields: Fields };
   readonly status: Status;
+  readonly features: readonly { readonly info?: SectionFields }[];
 }
 
 /** Like RedisRaft, a single group calls itself standalone: a client with one address can use all keys. */

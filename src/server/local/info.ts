@@ -2,8 +2,7 @@ import { commandStats, latencyStats } from './info-commands.ts';
 import { memory } from './info-memory.ts';
 import { raftClients, raftGeneral, raftLog, raftStats, raftVersion } from './info-raft.ts';
 import { backlogMemory, replication, syncCounts } from './info-replication.ts';
-import { searchErrors, searchIndexes, searchMemory } from './info-search.ts';
-import type { InfoSource } from './info-sections.ts';
+import type { InfoSource, SectionFields } from './info-sections.ts';
 import {
   clients,
   cluster,
@@ -21,9 +20,6 @@ interface Section {
   readonly title: string;
   readonly fields: (server: InfoSource) => Fields;
 }
-
-/** By the name of a section: what it shows instead of its usual fields. */
-export type SectionFields = Readonly<Record<string, Section['fields']>>;
 
 const REDIS_SECTIONS: Readonly<Record<string, Section>> = {
   server: { title: 'Server', fields: server },
@@ -44,24 +40,15 @@ const REDIS_SECTIONS: Readonly<Record<string, Section>> = {
 /** Only on demand: they have a line for each command. */
 const LONG_SECTIONS: readonly string[] = ['commandstats', 'latencystats'];
 
-const RAFT_SECTIONS: Readonly<Record<string, Section>> = {
-  raft_version: { title: 'raft_version', fields: raftVersion },
-  raft_general: { title: 'raft_general', fields: raftGeneral },
-  raft_log: { title: 'raft_log', fields: raftLog },
-  raft_snapshot: { title: 'raft_snapshot', fields: raftSnapshot },
-  raft_clients: { title: 'raft_clients', fields: raftClients },
-  raft_stats: { title: 'raft_stats', fields: raftStats },
-  raft_witness: { title: 'raft_witness', fields: ({ witnesses }) => witnesses.fields },
+const RAFT_SECTIONS: SectionFields = {
+  raft_version: raftVersion,
+  raft_general: raftGeneral,
+  raft_log: raftLog,
+  raft_snapshot: raftSnapshot,
+  raft_clients: raftClients,
+  raft_stats: raftStats,
+  raft_witness: ({ witnesses }) => witnesses.fields,
 };
-
-const SEARCH_SECTIONS: Readonly<Record<string, Section>> = {
-  search_indexes: { title: 'search_indexes', fields: searchIndexes },
-  search_memory: { title: 'search_memory', fields: searchMemory },
-  search_warnings_and_errors: { title: 'search_warnings_and_errors', fields: searchErrors },
-};
-
-const MODULE_SECTIONS: Readonly<Record<string, Section>> = { ...RAFT_SECTIONS, ...SEARCH_SECTIONS };
-const ALL_SECTIONS: Readonly<Record<string, Section>> = { ...REDIS_SECTIONS, ...MODULE_SECTIONS };
 
 /** INFO's text for these section names; none: the default ones. */
 export function infoText(
@@ -69,26 +56,29 @@ export function infoText(
   names: readonly string[],
   instead: SectionFields = {},
 ): string {
-  const wanted: string[] = [];
-  const add = (keys: readonly string[]): void => {
-    for (const key of keys) if (!wanted.includes(key)) wanted.push(key);
+  const modules: SectionFields = Object.assign(
+    {},
+    RAFT_SECTIONS,
+    ...node.features.map(({ info }) => info),
+  );
+  const [ofRedis, ofModules] = [Object.keys(REDIS_SECTIONS), Object.keys(modules)];
+  const keysOf = (name: string): readonly string[] => {
+    if (name === 'default') return ofRedis.filter((key) => !LONG_SECTIONS.includes(key));
+    if (name === 'all') return ofRedis;
+    if (name === 'everything') return [...ofRedis, ...ofModules];
+    if (name === 'modules') return ['modules', ...ofModules];
+    if (ofRedis.includes(name)) return [name];
+    return ofModules.filter((key) => key === name || key.split('_')[0] === name);
   };
-  for (const name of names.length === 0 ? ['default'] : names) {
-    const key = name.toLowerCase();
-    const ofRedis = Object.keys(REDIS_SECTIONS);
-    if (key === 'default') add(ofRedis.filter((section) => !LONG_SECTIONS.includes(section)));
-    else if (key === 'all') add(ofRedis);
-    else if (key === 'everything') add(Object.keys(ALL_SECTIONS));
-    else if (key === 'raft') add(Object.keys(RAFT_SECTIONS));
-    else if (key === 'search') add(Object.keys(SEARCH_SECTIONS));
-    else if (key === 'modules') add(['modules', ...Object.keys(MODULE_SECTIONS)]);
-    else if (Object.hasOwn(ALL_SECTIONS, key)) add([key]);
-  }
   const textOf = (key: string): string => {
-    const { title, fields } = ALL_SECTIONS[key] as Section;
+    const { title, fields } =
+      REDIS_SECTIONS[key] ?? ({ title: key, fields: modules[key] } as Section);
     return linesOf(title, (instead[key] ?? fields)(node));
   };
-  return wanted.map(textOf).join('\r\n');
+  const wanted = (names.length === 0 ? ['default'] : names).flatMap((name) =>
+    keysOf(name.toLowerCase()),
+  );
+  return [...new Set(wanted)].map(textOf).join('\r\n');
 }
 
 function linesOf(title: string, fields: Fields): string {

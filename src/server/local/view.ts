@@ -16,13 +16,13 @@ import type {
   ShutdownMode,
 } from '../../commands/local.ts';
 import type { LocalObserver } from '../../commands/observer.ts';
-import type { LocalCursors } from '../../commands/search/local-cursors.ts';
 import { isSensitive } from '../../config/parameters.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import { rewriteFile } from '../../world/rewrite-file.ts';
 import type { Access } from '../access/access.ts';
 import { CopyWaits } from '../dispatch/copies.ts';
+import { missing } from '../errors.ts';
 import type { Groups } from '../groups/groups.ts';
 import type { ServerEnd } from '../node/shared.ts';
 import { REDACTED } from '../observe/words.ts';
@@ -40,7 +40,7 @@ type Parameters = readonly (readonly [name: string, value: string])[];
 export interface ViewHost extends InfoSource {
   readonly access: LocalUsers & Pick<Access, 'logInLater' | 'denialCounts'>;
   readonly groups: Groups;
-  readonly cursors: LocalCursors;
+  readonly services: Partial<Pick<LocalNode, 'cursors'>>;
   readonly demotion: { roleChecked(): void };
   readonly lifecycle: ServerEnd & { readonly shutdown: Shutdown };
 }
@@ -70,8 +70,8 @@ export class LocalView implements LocalNode {
     return this.#server.groups;
   }
 
-  get cursors(): LocalCursors {
-    return this.#server.cursors;
+  get cursors(): LocalNode['cursors'] {
+    return this.#server.services.cursors ?? missing('search');
   }
 
   get subscriptions(): LocalSubscriptions {

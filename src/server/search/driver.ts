@@ -16,11 +16,6 @@ import { type Cursors, lifeIn } from './cursors.ts';
 import { dropInBatches } from './dropping.ts';
 import { type Flow, listInResp2, runFlow } from './flow.ts';
 
-interface DriverHost {
-  readonly own: OwnCommands;
-  readonly cursors: Cursors;
-}
-
 /**
  * Whether the client's node must run a command as its own. FT.DROPINDEX DD may delete more documents than
  * one entry can, and the rows of a cursor stay on that node.
@@ -42,7 +37,11 @@ function cursorOf(args: Args): CursorOptions | null {
 }
 
 /** Runs such a command. The client's earlier commands are answered. */
-export function drive({ own, cursors }: DriverHost, session: Session, args: Args): void {
+export function drive(
+  { own, cursors }: { own: OwnCommands; cursors: Cursors },
+  session: Session,
+  args: Args,
+): void {
   const { name, user, isNode, protocol } = session;
   const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE);
   session.replies.enqueue(pending);

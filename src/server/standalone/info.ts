@@ -1,6 +1,6 @@
 import type { DatabaseStatus } from '../../status/types.ts';
-import type { SectionFields } from '../local/info.ts';
 import { replication, syncCounts } from '../local/info-replication.ts';
+import type { SectionFields } from '../local/info-sections.ts';
 import {
   clients,
   dataModules,

@@ -45,6 +45,7 @@ function routeOf(words, earlier, { isLeader = false, slots = null, settings = {}
       },
       replication: { following: { configured: { isPending: false } } },
       backpressure: { isOn: false },
+      interceptors: [],
     },
     { holdsWrite: () => false },
   );

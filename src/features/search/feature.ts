@@ -1,0 +1,49 @@
+import { checksRights } from '../../commands/command.ts';
+import { differsFromLog } from '../../commands/search/settings.ts';
+import { indexesOf } from '../../search/contents/indexes.ts';
+import type { Interceptor } from '../../server/dispatch/interceptor.ts';
+import type { Route } from '../../server/dispatch/route.ts';
+import type { Core, Feature } from '../../server/feature.ts';
+import { searchErrors, searchIndexes, searchMemory } from '../../server/local/info-search.ts';
+import { Cursors } from '../../server/search/cursors.ts';
+import { drive, isDriven } from '../../server/search/driver.ts';
+import { Indexer, lacksIndex } from '../../server/search/indexer.ts';
+import { Lifetimes } from '../../server/search/lifetimes.ts';
+import { EARLIER_COMMANDS, lastWait } from '../../server/session/wait.ts';
+
+/** Builds this node's search indexes, holds searches until theirs is built, and keeps cursors. */
+export function search(core: Core): Feature {
+  const { own, settings, groups } = core;
+  const cursors = new Cursors(core);
+  new Lifetimes(core);
+  const indexer = new Indexer(core);
+  const driven: Route = {
+    kind: 'delegate',
+    run: (session, { args }) => drive({ own, cursors }, session, args),
+  };
+  const interceptor: Interceptor = {
+    route({ keyspace }, session, { command, args }) {
+      if (command.group !== 'search' || session.transport.kind !== 'socket') return null;
+      // A quarantined group refuses its clients. It would not refuse the commands that it ran for one.
+      if (groups.quarantine.refusal !== null || !isDriven(command, args, keyspace.level))
+        return null;
+      return session.pending > 0 ? EARLIER_COMMANDS : driven;
+    },
+    admit: (replica, session, { command }, request) =>
+      command.kind !== 'local' && checksRights(command)
+        ? indexer.admit(replica, { command, request }, lastWait(session))
+        : null,
+    needsLeader: (replica, command, args, isLinearizable) =>
+      // A change of the search settings may be on its way through the log.
+      (isLinearizable &&
+        command.usesIndex !== undefined &&
+        differsFromLog(settings, replica.keyspace)) ||
+      lacksIndex(replica, command, args),
+  };
+  const info = {
+    search_indexes: searchIndexes,
+    search_memory: searchMemory,
+    search_warnings_and_errors: searchErrors,
+  };
+  return { interceptor, info, services: { cursors, indexMemory: indexesOf } };
+}
