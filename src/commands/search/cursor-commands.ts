@@ -1,4 +1,4 @@
-/** FT.CURSOR. A cursor lives on the node of the client that has opened it: see `server/search/cursors.ts`. */
+/** FT.CURSOR. A cursor lives on the node whose client has opened it: see `features/search/cursors.ts`. */
 
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { parseIntegerText } from '../../resp/numbers.ts';

@@ -4,12 +4,12 @@ import { indexesOf } from '../../search/contents/indexes.ts';
 import type { Interceptor } from '../../server/dispatch/interceptor.ts';
 import type { Route } from '../../server/dispatch/route.ts';
 import type { Core, Feature } from '../../server/feature.ts';
-import { searchErrors, searchIndexes, searchMemory } from '../../server/local/info-search.ts';
-import { Cursors } from '../../server/search/cursors.ts';
-import { drive, isDriven } from '../../server/search/driver.ts';
-import { Indexer, lacksIndex } from '../../server/search/indexer.ts';
-import { Lifetimes } from '../../server/search/lifetimes.ts';
 import { EARLIER_COMMANDS, lastWait } from '../../server/session/wait.ts';
+import { Cursors } from './cursors.ts';
+import { drive, isDriven } from './driver.ts';
+import { Indexer, lacksIndex } from './indexer.ts';
+import { searchErrors, searchIndexes, searchMemory } from './info.ts';
+import { Lifetimes } from './lifetimes.ts';
 
 /** Builds this node's search indexes, holds searches until theirs is built, and keeps cursors. */
 export function search(core: Core): Feature {

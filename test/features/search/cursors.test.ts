@@ -1,7 +1,7 @@
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
+import { Cursors } from '../../../src/features/search/cursors.ts';
 import { ServerEvents } from '../../../src/server/node/events.ts';
-import { Cursors } from '../../../src/server/search/cursors.ts';
 import { plain } from '../../commands/harness.ts';
 
 const OWNER = { user: 'default', index: 'i' };

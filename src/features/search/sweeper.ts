@@ -12,8 +12,8 @@ import { withInitialScan } from '../../search/alter.ts';
 import { KeyScan } from '../../search/contents/key-scan.ts';
 import { SearchIndex } from '../../search/contents/search-index.ts';
 import { INDEX } from '../../search/item-names.ts';
+import type { Shared } from '../../server/node/shared.ts';
 import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
-import type { Shared } from '../node/shared.ts';
 import { BATCH_KEYS } from './dropping.ts';
 
 export interface SweeperHost extends Pick<Shared, 'world' | 'events' | 'node'> {

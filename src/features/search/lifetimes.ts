@@ -5,7 +5,7 @@ import { indexesOf } from '../../search/contents/indexes.ts';
 import type { SearchIndex } from '../../search/contents/search-index.ts';
 import type { Uses } from '../../search/contents/uses.ts';
 import { definedAt } from '../../search/unscanned.ts';
-import type { Shared } from '../node/shared.ts';
+import type { Shared } from '../../server/node/shared.ts';
 import { Agreement, type AgreementHost } from './agreement.ts';
 import { mayDelete, Sweeper } from './sweeper.ts';
 

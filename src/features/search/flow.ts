@@ -1,7 +1,7 @@
 import { ProtocolReply, type Reply } from '../../resp/reply.ts';
-import { listIn } from '../groups/calls/own-commands.ts';
-import type { OwnCommands } from '../node/own-commands.ts';
-import type { Identity } from '../session/own-session.ts';
+import { listIn } from '../../server/groups/calls/own-commands.ts';
+import type { OwnCommands } from '../../server/node/own-commands.ts';
+import type { Identity } from '../../server/session/own-session.ts';
 
 /** Yields commands, gets their replies, and returns the client's. */
 export type Flow = Generator<readonly [Identity, readonly string[]], Reply, Reply>;

@@ -3,7 +3,7 @@ import { namesOf } from '../../search/catalog.ts';
 import { indexesOf } from '../../search/contents/indexes.ts';
 import type { SearchIndex } from '../../search/contents/search-index.ts';
 import { INDEX } from '../../search/item-names.ts';
-import type { Fields, InfoSource } from './info-sections.ts';
+import type { Fields, InfoSource } from '../../server/local/info-sections.ts';
 
 const MEGABYTE: number = 1024 * 1024;
 

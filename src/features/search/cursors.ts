@@ -7,9 +7,9 @@ import { EncodedReply, ErrorReply, isError, MapReply, type Reply } from '../../r
 import { aggregateReply } from '../../search/aggregate/reply.ts';
 import type { CursorOptions } from '../../search/aggregate/request.ts';
 import { catalogVersion, resolveIndex } from '../../search/catalog.ts';
-import { listIn, textIn } from '../groups/calls/own-commands.ts';
-import type { Shared } from '../node/shared.ts';
-import { decoded } from '../session/decoded.ts';
+import { listIn, textIn } from '../../server/groups/calls/own-commands.ts';
+import type { Shared } from '../../server/node/shared.ts';
+import { decoded } from '../../server/session/decoded.ts';
 
 /** The memory of a cursor besides its rows. */
 const CURSOR_BYTES = 1024;

@@ -9,8 +9,8 @@ import {
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { sortPropertyText } from '../../search/errors.ts';
 import { UNRESTRICTED } from '../../search/request.ts';
-import { listIn, textIn } from '../groups/calls/own-commands.ts';
-import type { Identity } from '../session/own-session.ts';
+import { listIn, textIn } from '../../server/groups/calls/own-commands.ts';
+import type { Identity } from '../../server/session/own-session.ts';
 import { type Flow, listInResp2 } from './flow.ts';
 
 /** Documents that one entry deletes. */
