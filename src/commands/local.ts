@@ -395,6 +395,7 @@ export interface LocalNode {
   readonly admin: RaftAdmin;
   readonly saving: LocalSaving;
   readonly replication: LocalReplication;
+  readonly replicas: Pick<LocalReplication['replicas'], 'list' | 'offsetOf'>;
   readonly subscriptions: LocalSubscriptions;
   readonly tracking: LocalTracking;
   readonly cursors: LocalCursors;

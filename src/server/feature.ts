@@ -1,15 +1,14 @@
 /** The seams through which features extend a server. The server imports no feature: it is given a list. */
 
-import type { LocalNode } from '../commands/local.ts';
 import type { Settings } from '../config/settings.ts';
-import type { Access, ExternalLogins } from './access/access.ts';
+import type { Access } from './access/access.ts';
 import type { DataPort } from './data-port.ts';
 import type { Interceptor } from './dispatch/interceptor.ts';
 import type { WriteBackpressure } from './dispatch/write-backpressure.ts';
-import type { IndexMemoryOf } from './eviction/index-memory.ts';
 import type { FeaturePort, Listeners } from './listeners.ts';
 import type { SectionFields } from './local/info-sections.ts';
 import type { ViewHost } from './local/view.ts';
+import type { Services } from './node/services/services.ts';
 import type { Sessions } from './sessions.ts';
 import type { StandalonePort } from './standalone/standalone-port.ts';
 
@@ -35,11 +34,4 @@ export interface Feature {
   /** Returns why these settings cannot be used, or null. It is asked at the start and by CONFIG SET. */
   settingsProblem?(settings: Settings): string | null;
   readonly services?: Services;
-}
-
-/** What the server itself calls. At most one feature provides each, and the server works without any. */
-export interface Services {
-  readonly logins?: ExternalLogins;
-  readonly cursors?: LocalNode['cursors'];
-  readonly indexMemory?: IndexMemoryOf;
 }

@@ -89,6 +89,7 @@ export class FakeFacilities {
     keepExport: () => OK,
     sync: (_session, wishes) => this.saving.calls.push(`sync ${JSON.stringify(wishes)}`),
   };
+  readonly replicas = this.replication.replicas;
   keyspace: Keyspace | null = null;
   debugAllowed = true;
   activeExpire = true;

@@ -28,7 +28,7 @@ function leading(node: LocalNode): Reply {
     const linkState = node.sourceLinkState;
     return ['slave', source.host, source.port, linkState, source.position?.offset ?? -1];
   }
-  const { replicas } = node.replication;
+  const { replicas } = node;
   const rows = [
     ...node.followers().map(([host, port, index]) => [host, port, replicas.offsetOf(index)]),
     ...replicas.list().map(({ host, port, offset }) => [host, port, offset]),
@@ -43,6 +43,6 @@ function following({ nodes }: ClusterFacts, node: LocalNode): Reply {
     leader?.host ?? '',
     leader?.port ?? 0,
     leader?.connected ? 'connected' : 'connect',
-    node.replication.replicas.offsetOf(node.lastApplied),
+    node.replicas.offsetOf(node.lastApplied),
   ];
 }

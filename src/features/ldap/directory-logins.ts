@@ -5,7 +5,7 @@ import type { LoginOutcome, NamedLogin } from '../../commands/local.ts';
 import { parseGroupRoles } from '../../config/formats.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
-import type { ExternalLogins } from '../../server/access/access.ts';
+import type { ExternalLogins } from '../../server/node/services/services.ts';
 import type { Shared } from '../../server/node/shared.ts';
 import type { DirectoryAnswer } from '../../world/directory.ts';
 import type { Timer } from '../../world/world.ts';

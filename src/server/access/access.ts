@@ -37,26 +37,12 @@ const USERS_PATIENCE = 10_000;
 /** In ms: between two checks of a waiting login. */
 const LOGIN_INTERVAL = 10;
 
-/** A service outside the cluster, such as an LDAP directory, that checks the passwords of some users. */
-export interface ExternalLogins {
-  /** Whether the service decides about this name. */
-  decides(name: string): boolean;
-  /** Asks the service, and calls `done` later. `address` is the client's host. */
-  logIn(login: NamedLogin & { address: string; done(outcome: LoginOutcome): void }): void;
-  /** This node has applied a change of users, which a login may be waiting for. */
-  usersChanged(): void;
-}
-
-interface AccessHost extends Shared {
-  readonly services: { readonly logins?: ExternalLogins };
-}
-
 /**
  * Who may do what on this node. The users are part of the dataset, so they are the same on every node; who
  * is logged in as whom, and who was refused, is known only here.
  */
 export class Access implements LocalUsers {
-  readonly #host: AccessHost;
+  readonly #host: Shared;
   readonly #denials: Denials;
   readonly #door: Door;
   readonly #effective: EffectiveUsers;
@@ -66,7 +52,7 @@ export class Access implements LocalUsers {
   #isProvisional = true;
   readonly #users: UserTable = new UserTable();
 
-  constructor(host: AccessHost) {
+  constructor(host: Shared) {
     this.#host = host;
     this.#denials = new Denials(host.world, host.settings);
     this.#door = new Door(host.world.files, () => host.settings.dir);

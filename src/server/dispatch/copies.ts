@@ -4,12 +4,8 @@ import { isUnsyncedByDefault } from '../../config/owned.ts';
 import { isReader, voterIds } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
-import type { World } from '../../world/world.ts';
-import type { ServerEvents } from '../node/events.ts';
-import type { Node } from '../node/node.ts';
+import type { RemoteReplicas, ReplicationService } from '../node/services/replication.ts';
 import type { Shared } from '../node/shared.ts';
-import { ConsumerCount } from '../replication/cluster/acknowledgements.ts';
-import type { Replicas } from '../replication/feed/replicas.ts';
 import { decoded } from '../session/decoded.ts';
 import type { Session } from '../session/session.ts';
 
@@ -25,13 +21,7 @@ const EAGER_QUESTIONS = 64;
 
 const UNBLOCKED = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK');
 
-interface CopiesHost extends Pick<Shared, 'own'> {
-  readonly world: World;
-  readonly config: Config;
-  readonly events: ServerEvents;
-  readonly node: Node;
-  readonly replication: { readonly replicas: Pick<Replicas, 'countWith' | 'acknowledgements'> };
-}
+type CopiesHost = Pick<Shared, 'world' | 'config' | 'events' | 'node' | 'own' | 'services'>;
 
 /** A client that waits; there is at most one wait for each connection. */
 interface Wait {
@@ -43,7 +33,7 @@ interface Wait {
   /**
    * The copies at any node of the cluster. They are asked for only if what is known here does not suffice.
    */
-  consumers?: ConsumerCount;
+  consumers?: RemoteReplicas;
 }
 
 /**
@@ -79,7 +69,7 @@ export class CopyWaits {
       others: Math.max(count, Math.floor(voters / 2)),
       replicas: hasUsedOtherGroups(session)
         ? 0
-        : this.#host.replication.replicas.countWith(lastWrite, false),
+        : (this.#replicas?.countWith(lastWrite, false) ?? 0),
     };
   }
 
@@ -108,6 +98,10 @@ export class CopyWaits {
     this.#waits = this.#waits.filter((each) => each !== wait);
     wait.done(how === 'error' ? UNBLOCKED : this.#found(wait));
     return true;
+  }
+
+  get #replicas(): ReplicationService['replicas'] | undefined {
+    return this.#host.services.replication?.replicas;
   }
 
   get #now(): number {
@@ -161,9 +155,9 @@ export class CopyWaits {
       // Until its earlier commands are answered, it is open what the client has written.
       const isReady = session.pending <= 1;
       // Unasked, replicas acknowledge once a second.
-      if (isReady && isNew && !enough && wanted.countsReplicas) {
-        this.#host.replication.replicas.countWith(session.lastWrite, true);
-        wait.consumers ??= new ConsumerCount();
+      if (isReady && isNew && !enough && wanted.countsReplicas && this.#replicas !== undefined) {
+        this.#replicas.countWith(session.lastWrite, true);
+        wait.consumers ??= this.#replicas.acknowledgements.begin();
       }
       if (session.gone || (isReady && ((isNew && enough) || now >= deadline))) done(copies);
       else this.#waits.push(wait);
@@ -180,7 +174,7 @@ export class CopyWaits {
       this.#isTimed = false;
       this.#look();
       const counts = this.#waits.flatMap(({ consumers }) => consumers ?? []);
-      this.#host.replication.replicas.acknowledgements.refresh(counts);
+      this.#replicas?.acknowledgements.refresh(counts);
     });
   }
 }

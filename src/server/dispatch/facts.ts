@@ -1,6 +1,5 @@
 import { type MonotonicMs, NO_NODE } from '../../base/ids.ts';
 import type { Command } from '../../commands/command.ts';
-import type { CommandTable } from '../../commands/command-table.ts';
 import { storedSettings } from '../../commands/policy/settings.ts';
 import { keysOfCommand } from '../../commands/slots/keys-of.ts';
 import { EMPTY_BYTES } from '../../keyspace/state.ts';
@@ -11,7 +10,7 @@ import { Evictor, type EvictorHost } from '../eviction/evictor.ts';
 import { evictionOrder } from '../eviction/victims.ts';
 import { heapForData, MemoryGuard } from '../memory-guard.ts';
 import type { Shared } from '../node/shared.ts';
-import { lacksReplicas, type MinReplicasHost } from '../policy/min-replicas.ts';
+import { lacksReplicas } from '../policy/min-replicas.ts';
 import { ScriptPolicy } from '../policy/script-policy.ts';
 import { ReplyRoom } from '../session/reply-room.ts';
 import type { Session } from '../session/session.ts';
@@ -23,11 +22,7 @@ const TELL_CHANGE = 1 / 8;
 /** In ms: between two reports of the measured limit, which swings under load. */
 const TELL_LIMIT_INTERVAL = 60_000;
 
-interface FactsHost
-  extends Shared,
-    MinReplicasHost,
-    Pick<EvictorHost, 'backpressure' | 'services'> {
-  readonly table: CommandTable;
+interface FactsHost extends Shared, Pick<EvictorHost, 'backpressure'> {
   readonly access: GateFacts['access'];
   readonly groups: { readonly store: { readonly isAwaited: boolean } };
 }

@@ -16,7 +16,6 @@ import { overduePop } from '../proxy/overdue-pops.ts';
 import { mayTryOnFollower } from '../scripts/on-follower.ts';
 import type { Session } from '../session/session.ts';
 import { EARLIER_COMMANDS, type Wait } from '../session/wait.ts';
-import { type FollowingGate, routeOfCopy } from './copy-routes.ts';
 import type { ElectionHold } from './election-hold.ts';
 import type { FairTurns } from './fair-turns.ts';
 import type { GateFacts } from './gates.ts';
@@ -44,7 +43,6 @@ export interface RouterHost {
   readonly proxy: { isFullFor(session: Session): boolean };
   readonly copies: CopyGuard;
   readonly groups: Groups;
-  readonly replication: { readonly following: FollowingGate };
   readonly demotion: { readonly isInGrace: boolean };
   readonly backpressure: { readonly isOn: boolean; readonly wait: Wait };
   readonly held: ElectionHold;
@@ -97,13 +95,8 @@ export class Router {
       groups.founding.look(replica);
       if (groups.founding.isPending && replica.isLeader) return held.forSlotMap(NO_LEADER);
     }
-    if (replica.servesReads && (task.isRead || replica.raft.acceptsProposals)) {
-      const { replication, settings } = this.#host;
-      return (
-        routeOfCopy(replication.following, replica, task, settings) ??
-        this.#onLeader(session, replica, task)
-      );
-    }
+    if (replica.servesReads && (task.isRead || replica.raft.acceptsProposals))
+      return this.#onLeader(session, replica, task);
     return this.#elsewhere(session, replica, task, mayReadStale);
   }
 

@@ -7,7 +7,7 @@ import { Args } from '../../resp/args.ts';
 import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
 import type { World } from '../../world/world.ts';
 import type { ServerEvents } from '../node/events.ts';
-import type { IndexMemory, IndexMemoryOf } from './index-memory.ts';
+import type { IndexMemory, Services } from '../node/services/services.ts';
 import { evictable, evictionOrder, Victims } from './victims.ts';
 
 /** Writes wait while the dataset is above the limit by more than this part of it. */
@@ -16,7 +16,7 @@ const TOLERATED_PART = 1 / 64;
 const MAX_CHOSEN = 8000;
 
 export interface EvictorHost {
-  readonly services: { readonly indexMemory?: IndexMemoryOf };
+  readonly services: Services;
   readonly world: World;
   readonly events: ServerEvents;
   readonly settings: Settings;

@@ -6,7 +6,7 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Ledger } from '../../slots/commit/ledger.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import type { Slice } from '../../world/background/budget.ts';
-import type { IndexMemory } from './index-memory.ts';
+import type { IndexMemory } from '../node/services/services.ts';
 import { EvictionPool } from './pool.ts';
 
 /** Bounds of one entry, which all nodes must apply without a pause. One key is always allowed. */

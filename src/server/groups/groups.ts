@@ -86,6 +86,7 @@ export class Groups implements LocalGroups {
   readonly founding: Founding;
   readonly quarantine: Quarantine;
   readonly moves: Moves;
+  readonly intake: Intake;
   readonly requests: Requests;
   readonly admin: GroupAdmin;
   readonly discovery: Discovery;
@@ -118,7 +119,7 @@ export class Groups implements LocalGroups {
     this.locks = new LockQueue(host);
     const moves = new Moves(host, store, calls, this.locks);
     const intake = new Intake(host, store, this.locks);
-
+    this.intake = intake;
     const inbound = new InboundLinks(host, store, new ChangeSender(host, this.#usesWatches));
     const requests = new Requests(host, {
       store,

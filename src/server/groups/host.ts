@@ -1,5 +1,4 @@
 import type { HostPort, RaftAdmin } from '../../commands/local.ts';
-import type { Replica } from '../../replica/replica.ts';
 import type { ErrorReply, Reply } from '../../resp/reply.ts';
 import type { Access } from '../access/access.ts';
 import type { FoundingGuard } from '../node/bootstrap/founding-guard.ts';
@@ -28,7 +27,6 @@ export interface GroupsHost extends Shared, WaitsHost {
   readonly witnesses: {
     readonly hosted: { all(): readonly { readonly node: Node | undefined }[] };
   };
-  readonly replication: { readonly replicas: { openAhead(leader: Replica): void } };
   readonly pubsub: Exchange;
   readonly status: { read(): object };
   readonly access: Pick<Access, 'acknowledge' | 'refresh' | 'isForAll'>;

@@ -1,7 +1,13 @@
 import { printable } from '../../redis-files/problem.ts';
 import type { FeedStatus, ReplicationStatus } from '../../status/types.ts';
-import { feedStatus, replicationStatus } from '../status/replication-status.ts';
-import { type MasterStatus, type RoleStatus, roleStatus } from '../status/role-status.ts';
+import {
+  feedOf,
+  followedOf,
+  type MasterStatus,
+  type RoleStatus,
+  replicasOf,
+  roleStatus,
+} from '../status/role-status.ts';
 import type { Fields, InfoSource } from './info-sections.ts';
 
 /** A load balancer must not take a node without a cluster for the leader. */
@@ -20,8 +26,8 @@ export function replication(source: InfoSource, shown?: RoleStatus): Fields {
   const role = shown ?? (replica === null ? null : roleStatus(source, replica));
   return [
     ...(role === null ? WITHOUT_CLUSTER : roleFields(role)),
-    ...backlogFields(feedStatus(source), source.settings.replBacklogSize),
-    ...sourceFields(replicationStatus(source)),
+    ...backlogFields(feedOf(source), source.settings.replBacklogSize),
+    ...sourceFields(followedOf(source)),
   ];
 }
 
@@ -89,7 +95,7 @@ function optional(name: string, value: string | number | null): Fields {
 
 /** For INFO stats. */
 export function syncCounts(source: InfoSource): Fields {
-  const feed = feedStatus(source);
+  const feed = feedOf(source);
   return [
     ['sync_full', feed.fullSyncs],
     ['sync_partial_ok', feed.partialSyncs],
@@ -98,6 +104,6 @@ export function syncCounts(source: InfoSource): Fields {
 }
 
 /** For INFO memory. */
-export function backlogMemory({ replication }: InfoSource): Fields {
-  return [['mem_replication_backlog', replication.replicas.feed?.backlog.memory ?? 0]];
+export function backlogMemory(source: InfoSource): Fields {
+  return [['mem_replication_backlog', replicasOf(source).feed?.backlog.memory ?? 0]];
 }

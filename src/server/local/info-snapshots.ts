@@ -38,7 +38,10 @@ export function persistence(source: InfoSource): Fields {
     ['rdb_changes_since_last_save', snapshot.changesSince],
     ['rdb_bgsave_in_progress', snapshot.isRunning ? 1 : 0],
     ['rdb_last_save_time', snapshot.lastSaveSeconds],
-    ['rdb_last_bgsave_status', (snapshot.failure ?? saving.dump.failure) === null ? 'ok' : 'err'],
+    [
+      'rdb_last_bgsave_status',
+      (snapshot.failure ?? saving.dump?.failure ?? null) === null ? 'ok' : 'err',
+    ],
     ['rdb_last_bgsave_time_sec', snapshot.durationSeconds ?? NONE],
     ['rdb_current_bgsave_time_sec', seconds],
     ['rdb_saves', snapshot.created],

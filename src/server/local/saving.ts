@@ -1,7 +1,7 @@
 import type { LocalSaving, SaveOutcome } from '../../commands/local.ts';
 import type { Checkpoints } from '../../replica/snapshot/checkpoint/checkpoints.ts';
+import type { RdbFile } from '../node/services/replication.ts';
 import type { Shared } from '../node/shared.ts';
-import { DumpFile } from '../replication/files/dump-file.ts';
 import { Backups } from './backups.ts';
 
 /** This node's checkpoints as its commands and INFO see them. */
@@ -9,7 +9,6 @@ export class Saving implements LocalSaving {
   readonly #server: Shared;
   readonly #startedAt: number;
   readonly backups: Backups;
-  readonly dump: DumpFile;
   isRewriting = false;
   lastRewriteFailed = false;
 
@@ -17,7 +16,6 @@ export class Saving implements LocalSaving {
     this.#server = server;
     this.#startedAt = server.world.clock.wall();
     this.backups = new Backups(server);
-    this.dump = new DumpFile(server);
     server.events.sessionClosed.add((session) => this.backups.closed(session));
     server.events.closing.add(() => this.backups.stop());
   }
@@ -26,33 +24,38 @@ export class Saving implements LocalSaving {
     return this.#server.node.replica?.snapshots.checkpoints ?? null;
   }
 
+  get dump(): RdbFile | undefined {
+    return this.#server.services.replication?.dump;
+  }
+
   get isRunning(): boolean {
     const checkpoints = this.#checkpoints;
-    if (this.dump.isRunning) return true;
+    if (this.dump?.isRunning) return true;
     return checkpoints !== null && (checkpoints.inProgress !== null || checkpoints.isAwaited);
   }
 
   get lastSave(): number {
-    const savedAt = this.dump.isWanted ? this.dump.savedAt : this.#checkpoints?.savedAt;
+    const savedAt = this.dump?.isWanted ? this.dump.savedAt : this.#checkpoints?.savedAt;
     return Math.floor((savedAt ?? this.#startedAt) / 1000);
   }
 
   /** What a `save` rule counts. */
   get changes(): number {
-    return this.dump.isWanted ? this.dump.changes : (this.#checkpoints?.changes ?? 0);
+    return this.dump?.isWanted ? this.dump.changes : (this.#checkpoints?.changes ?? 0);
   }
 
   save(done: (failure: string | null) => void): SaveOutcome {
     const checkpoints = this.#checkpoints;
     if (checkpoints === null) return 'nothing';
     const isWhole = this.#server.node.replica?.keyspace.isImporting === false;
-    if (!this.dump.isWanted || !isWhole) return checkpoints.ask('snapshot', done);
+    const { dump } = this;
+    if (!dump?.isWanted || !isWhole) return checkpoints.ask('snapshot', done);
     const outcome = checkpoints.ask('snapshot', (failure) => {
-      if (failure === null) this.dump.write(done);
+      if (failure === null) dump.write(done);
       else done(failure);
     });
     if (outcome !== 'nothing') return outcome;
-    this.dump.write(done);
+    dump.write(done);
     return 'begun';
   }
 

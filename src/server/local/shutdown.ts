@@ -4,7 +4,6 @@ import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
 import type { Pause } from '../dispatch/pause.ts';
 import type { Shared } from '../node/shared.ts';
-import type { Replicas } from '../replication/feed/replicas.ts';
 import { endWaits, type WaitsHost } from '../session/end-waits.ts';
 import type { Session } from '../session/session.ts';
 import { awaitSuccessor } from './successor.ts';
@@ -26,7 +25,6 @@ export interface Asker {
 
 export interface ShutdownHost extends Shared, WaitsHost {
   readonly dispatcher: { readonly pause: Pick<Pause, 'holdForStop' | 'endHoldForStop'> };
-  readonly replication: { readonly replicas: Replicas };
   readonly status: { readonly leaderReturn: { successor(replica: Replica): NodeId } };
 }
 
@@ -192,8 +190,8 @@ export class Shutdown {
 
   /** A lone server has no successor, but one of its replicas may be promoted, and must have every write. */
   #awaitsReplicas(): boolean {
-    const { replicas } = this.#server.replication;
-    if (!replicas.isLoneSource || replicas.feed === null) return false;
+    const replicas = this.#server.services.replication?.replicas;
+    if (!replicas?.isLoneSource || replicas.feed === null) return false;
     const offset = this.#finalOffset ?? replicas.feed.state.offset;
     const lags = replicas
       .servers()

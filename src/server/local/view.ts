@@ -1,5 +1,4 @@
 import { VERSION } from '../../base/version.ts';
-import type { LocalReplication } from '../../commands/load/local-replication.ts';
 import type {
   ClientFacts,
   ClusterFacts,
@@ -28,6 +27,7 @@ import type { ServerEnd } from '../node/shared.ts';
 import { REDACTED } from '../observe/words.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import type { Session } from '../session/session.ts';
+import { replicasOf } from '../status/role-status.ts';
 import { lifetimeCounters } from '../status/server-status.ts';
 import type { Admin } from './admin.ts';
 import { clusterFacts } from './cluster-view.ts';
@@ -40,7 +40,6 @@ type Parameters = readonly (readonly [name: string, value: string])[];
 export interface ViewHost extends InfoSource {
   readonly access: LocalUsers & Pick<Access, 'logInLater' | 'denialCounts'>;
   readonly groups: Groups;
-  readonly services: Partial<Pick<LocalNode, 'cursors'>>;
   readonly demotion: { roleChecked(): void };
   readonly lifecycle: ServerEnd & { readonly shutdown: Shutdown };
 }
@@ -90,8 +89,12 @@ export class LocalView implements LocalNode {
     return this.#server.saving;
   }
 
-  get replication(): LocalReplication {
-    return this.#server.replication;
+  get replication(): LocalNode['replication'] {
+    return this.#server.services.replication ?? missing('replication');
+  }
+
+  get replicas(): LocalNode['replicas'] {
+    return replicasOf(this.#server);
   }
 
   get observer(): LocalObserver {
@@ -210,7 +213,7 @@ export class LocalView implements LocalNode {
   }
 
   get sourceLinkState(): string {
-    return this.#server.replication.following.linkState;
+    return this.replication.following.linkState;
   }
 
   get lastApplied(): number {

@@ -13,6 +13,7 @@ import type { Statistics } from '../statistics.ts';
 import type { ServerEvents } from './events.ts';
 import type { Node } from './node.ts';
 import type { OwnCommands } from './own-commands.ts';
+import type { Services } from './services/services.ts';
 
 /** How far `advanceTime()` has moved the time: see `owner/time-advance.ts`. */
 export interface AdvancingTime {
@@ -50,6 +51,7 @@ export interface Shared {
   readonly own: OwnCommands;
   readonly statistics: Statistics;
   readonly lifecycle: ServerEnd;
+  readonly services: Services;
   readonly runId: string;
   readonly startedAt: MonotonicMs;
   /** Reads the monotonic clock. */

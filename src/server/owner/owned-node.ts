@@ -13,18 +13,13 @@ import {
   type OwnerReport,
 } from '../../world/service/owner.ts';
 import { otherGroups } from '../groups/definitions/definitions.ts';
-import type { Replication } from '../replication/replication.ts';
+import { replicasOf } from '../status/role-status.ts';
 import { accessOf } from './access.ts';
 import { GroupSetup, type GroupSetupHost } from './group-setup.ts';
 
-interface OwnedHost extends GroupSetupHost {
-  readonly replication: Replication;
-  later(callback: () => void): void;
-}
-
 /** Starts the reports, and returns what takes the owner's orders. Null: this node has no owner. */
 export function reportToOwner(
-  host: OwnedHost,
+  host: GroupSetupHost,
   report: (message: OwnerReport) => void,
 ): OwnedNode | null {
   const { owner } = host.config;
@@ -33,7 +28,7 @@ export function reportToOwner(
 
 /** Follows the orders of the program that has called `start()`, and tells it of each change of role. */
 class OwnedNode {
-  readonly #host: OwnedHost;
+  readonly #host: GroupSetupHost;
   readonly #owner: Ownership;
   readonly #report: (message: OwnerReport) => void;
   readonly #groups: GroupSetup | null;
@@ -42,7 +37,7 @@ class OwnedNode {
   #phase: 'starting' | 'linking' | 'configuring' | 'prepared' = 'starting';
   #told: NodeRole = NO_ROLE;
 
-  constructor(host: OwnedHost, owner: Ownership, report: (message: OwnerReport) => void) {
+  constructor(host: GroupSetupHost, owner: Ownership, report: (message: OwnerReport) => void) {
     const { config, events } = host;
     this.#host = host;
     this.#owner = owner;
@@ -100,7 +95,7 @@ class OwnedNode {
 
   #hasOutsiders({ keyspace, raft }: Replica): boolean {
     const { slots } = keyspace;
-    const { replicas } = this.#host.replication;
+    const replicas = replicasOf(this.#host);
     // Redis's replication sends absolute deadlines, which are wrong by any other clock.
     if (followState(keyspace) !== null || replicas.list().length > 0) return true;
     const { groups, group } = this.#owner;

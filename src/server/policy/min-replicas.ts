@@ -1,15 +1,10 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
-import type { ReplicaFacts } from '../../commands/feed/local-replicas.ts';
 import { type Invocation, partsOf, programOf } from '../../commands/scripting/calls.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Shared } from '../node/shared.ts';
 import { isLoneVoter } from './lone-server.ts';
 
-export interface MinReplicasHost extends Pick<Shared, 'settings' | 'node'> {
-  readonly replication: {
-    readonly replicas: { servers(): readonly { readonly facts: ReplicaFacts }[] };
-  };
-}
+export type MinReplicasHost = Pick<Shared, 'settings' | 'node' | 'services'>;
 
 /**
  * Whether this node leads with fewer responsive followers than `min-replicas-to-write`. A lone server
@@ -26,7 +21,7 @@ export function lacksReplicas(host: MinReplicasHost): boolean {
   let good = 0;
   if (isLoneVoter(replica)) {
     if (replica.keyspace.isFollowing) return false;
-    for (const { facts } of host.replication.replicas.servers())
+    for (const { facts } of host.services.replication?.replicas.servers() ?? [])
       if (facts.state === 'online' && facts.lag <= minReplicasMaxLag) good++;
   }
   for (const { id, lastContact } of replica.raft.dataProgress()) {

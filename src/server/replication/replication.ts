@@ -1,14 +1,18 @@
 import type { SyncWishes } from '../../commands/feed/local-replicas.ts';
-import type { LoadSize, LocalReplication } from '../../commands/load/local-replication.ts';
+import type { LoadSize } from '../../commands/load/local-replication.ts';
 import type { LocalSession } from '../../commands/local.ts';
 import { ErrorReply, isError, MapReply, OK, type Reply } from '../../resp/reply.ts';
+import type { FeedStatus, ReplicationStatus } from '../../status/types.ts';
 import { randomDigits } from '../../world/random-digits.ts';
 import type { Timer } from '../../world/world.ts';
 import { NO_CLUSTER } from '../errors.ts';
+import type { ReplicationService } from '../node/services/replication.ts';
+import { feedStatus, replicationStatus } from '../status/replication-status.ts';
 import { type FailoverHost, SentinelFailover } from './failover/sentinel-failover.ts';
 import type { FeedHost } from './feed/feed-entries.ts';
 import { NOT_IDLE, Replicas } from './feed/replicas.ts';
 import { fitsBesideData, whyTooLarge } from './files/capacity.ts';
+import { DumpFile } from './files/dump-file.ts';
 import { type ExportFacts, type ExportForm, ExportRun } from './files/export-run.ts';
 import { FoundingLoad, type FoundingLoadHost } from './files/founding-load.ts';
 import { SyncSender } from './files/sync-sender.ts';
@@ -33,10 +37,11 @@ interface Export {
 }
 
 /** Redis's replication on this node: the link to a followed Redis, its replicas, and RDB transfers. */
-export class Replication implements LocalReplication {
+export class Replication implements ReplicationService {
   readonly following: Following;
   readonly replicas: Replicas;
   readonly failover: SentinelFailover;
+  readonly dump: DumpFile;
   readonly #server: ReplicationHost;
   /** By session id. One that has failed stays until its client has heard why. */
   readonly #exports: Map<number, Export> = new Map();
@@ -53,6 +58,15 @@ export class Replication implements LocalReplication {
       this.#timer?.cancel();
       for (const id of [...this.#exports.keys()]) this.#forget(id);
     });
+    this.dump = new DumpFile(server);
+  }
+
+  status(): ReplicationStatus | null {
+    return replicationStatus(this.#server, this.following);
+  }
+
+  feedStatus(): FeedStatus {
+    return feedStatus(this.#server, this.replicas);
   }
 
   whyTooLarge(size: LoadSize): string | null {

@@ -1,5 +1,4 @@
 import type { LocalCommand } from '../../commands/command.ts';
-import type { LocalFollowing } from '../../commands/follow/local-following.ts';
 import { runForAllGroups } from '../../commands/follow/replicaof.ts';
 import { Postponed } from '../../commands/local.ts';
 import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../resp/reply.ts';
@@ -10,21 +9,18 @@ import type { AllNodes } from './all-nodes.ts';
 const KIND = 'promote';
 const UNKNOWN = new ErrorReply('TIMEOUT no reply from the leader');
 
-export interface PromotionHost extends Shared {
-  readonly replication: { readonly following: Pick<LocalFollowing, 'promote'> };
-}
-
 /** REPLICAOF NO ONE on the standalone port: a follower passes it to the leader, which has the link. */
 export class Promotion {
-  readonly #host: PromotionHost;
+  readonly #host: Shared;
   readonly #nodes: AllNodes;
 
-  constructor(host: PromotionHost, nodes: AllNodes) {
+  constructor(host: Shared, nodes: AllNodes) {
     this.#host = host;
     this.#nodes = nodes;
     const serve = (isForced: boolean, done: (text: string | null) => void): void => {
-      if (host.node.replica?.isLeader !== true) done(NO_LEADER.text);
-      else host.replication.following.promote(isForced, (reply) => done(textOf(reply)));
+      const following = host.services.replication?.following;
+      if (following === undefined || host.node.replica?.isLeader !== true) done(NO_LEADER.text);
+      else following.promote(isForced, (reply) => done(textOf(reply)));
     };
     nodes.serve(KIND, { body: 'flag', value: 'textOrNull', serve });
   }

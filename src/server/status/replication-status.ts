@@ -3,20 +3,21 @@ import { followState, phaseOf } from '../../commands/follow/state.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { countSlots, formatRanges } from '../../slots/ranges.ts';
 import type { FeedStatus, ReplicaStatus, ReplicationStatus } from '../../status/types.ts';
+import type { Shared } from '../node/shared.ts';
+import type { Replicas } from '../replication/feed/replicas.ts';
+import type { Following } from '../replication/follow/following.ts';
 import { groupTime } from '../replication/group-time.ts';
-import type { StatusSource } from './source.ts';
 
 const MAX_LISTED_REPLICAS = 64;
 
 /** Null: the cluster follows no Redis. */
-export function replicationStatus(source: StatusSource): ReplicationStatus | null {
+export function replicationStatus(source: Shared, following: Following): ReplicationStatus | null {
   const { replica } = source.node;
   const followed = replica === null ? null : followState(replica.keyspace);
   if (replica === null || followed === null) return null;
   const { host, port, halt, coverage } = followed;
   // Of several copies that have halted, the operator must be able to choose the newest.
   const position = followed.position ?? (halt === null ? null : followed.former);
-  const { following } = source.replication;
   const { linkState, heardAt, upAt } = following;
   const problem = following.problem || following.shortage;
   const secondsSince = (time: number | null): number | null =>
@@ -46,12 +47,11 @@ export function replicationStatus(source: StatusSource): ReplicationStatus | nul
   };
 }
 
-function ageOf(source: StatusSource, time: number | null): number | null {
+function ageOf(source: Shared, time: number | null): number | null {
   return time === null ? null : Math.max(0, Math.round(groupTime(source) - time)) / 1000;
 }
 
-export function feedStatus(source: StatusSource): FeedStatus {
-  const { replicas } = source.replication;
+export function feedStatus(source: Shared, replicas: Replicas): FeedStatus {
   const { feed, syncs } = replicas;
   const all = replicas
     .list()

@@ -1,10 +1,38 @@
 import { NO_NODE } from '../../base/ids.ts';
 import type { ReplicaFacts } from '../../commands/feed/local-replicas.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { ReplicationStatus } from '../../status/types.ts';
+import type { FeedStatus, ReplicationStatus } from '../../status/types.ts';
+import type { ReplicationService } from '../node/services/replication.ts';
+import type { Shared } from '../node/shared.ts';
 import { announced } from '../policy/announcements.ts';
-import { replicationStatus } from './replication-status.ts';
 import type { StatusSource } from './source.ts';
+
+const NO_REPLICAS: Replicas = { feed: null, list: () => [], offsetOf: (index) => index };
+const NO_FEED: FeedStatus = {
+  offset: null,
+  isNeeded: false,
+  crc: null,
+  backlogBytes: 0,
+  fullSyncs: 0,
+  partialSyncs: 0,
+  refusedPartialSyncs: 0,
+  replicaCount: 0,
+  replicas: [],
+};
+
+type Replicas = Pick<ReplicationService['replicas'], 'feed' | 'list' | 'offsetOf'>;
+
+export function replicasOf({ services }: Shared): Replicas {
+  return services.replication?.replicas ?? NO_REPLICAS;
+}
+
+export function feedOf({ services }: StatusSource): FeedStatus {
+  return services.replication?.feedStatus() ?? NO_FEED;
+}
+
+export function followedOf({ services }: StatusSource): ReplicationStatus | null {
+  return services.replication?.status() ?? null;
+}
 
 /** Where a node gets its data from: its leader or, for the leader, the Redis that the cluster follows. */
 export interface MasterStatus {
@@ -38,8 +66,8 @@ export interface RoleStatus {
  * on the leader the followed Redis's, else log indexes.
  */
 export function roleStatus(source: StatusSource, replica: Replica): RoleStatus {
-  const { replicas } = source.replication;
-  const followed = replica.isLeader ? replicationStatus(source) : null;
+  const replicas = replicasOf(source);
+  const followed = replica.isLeader ? followedOf(source) : null;
   const followers = replica.isLeader ? followersOf(source, replica) : [];
   const attached = replicas.list();
   const id = replicas.feed?.state.id ?? followed?.id ?? `${replica.clusterId}00000000`;
@@ -57,8 +85,8 @@ export function roleStatus(source: StatusSource, replica: Replica): RoleStatus {
 /** The whole group as one server: it is a replica only while it follows a Redis. */
 export function standaloneRole(source: StatusSource): RoleStatus {
   const { replica } = source.node;
-  const { replicas } = source.replication;
-  const followed = replicationStatus(source);
+  const replicas = replicasOf(source);
+  const followed = followedOf(source);
   const attached = replicas.list();
   return {
     master: followedMaster(
@@ -86,7 +114,7 @@ function followersOf(source: StatusSource, replica: Replica): ReplicaFacts[] {
       host: member?.host ?? '?',
       port: member?.port ?? 0,
       state: replica.peers.link(id)?.connected === true ? 'online' : 'wait_bgsave',
-      offset: source.replication.replicas.offsetOf(match),
+      offset: replicasOf(source).offsetOf(match),
       lag: Math.max(0, Math.floor((replica.now - lastContact) / 1000)),
     };
   });
@@ -123,6 +151,6 @@ function followedMaster(
     silentSeconds,
     downSeconds,
     offset: offset ?? 0,
-    priority: source.replication.failover.priority,
+    priority: source.services.replication?.failover.priority ?? 0,
   };
 }

@@ -10,7 +10,6 @@ import type { Shared } from '../node/shared.ts';
 import type { StalenessBound } from '../policy/staleness.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
-import type { Replication } from '../replication/replication.ts';
 
 /** The parts of a server that its status is read from. */
 export interface StatusSource extends Shared {
@@ -30,7 +29,6 @@ export interface StatusSource extends Shared {
   readonly facts: NodeFacts;
   readonly proxy: ProxyClient;
   readonly pubsub: Exchange;
-  readonly replication: Replication;
   readonly saving: {
     readonly isRunning: boolean;
     readonly lastSave: number;

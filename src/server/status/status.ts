@@ -22,7 +22,7 @@ import {
 } from './questions.ts';
 import { diskSpace, forkAlarms, logStatus, raftStatus, snapshotStatus } from './raft-status.ts';
 import { Readiness } from './readiness.ts';
-import { feedStatus, replicationStatus } from './replication-status.ts';
+import { feedOf, followedOf } from './role-status.ts';
 import {
   clientsStatus,
   comparedSettings,
@@ -102,8 +102,8 @@ export class Status {
       proxy: proxyStatus(source),
       databases: databasesStatus(source),
       sharding: shardingStatus(source),
-      replication: replicationStatus(source),
-      feed: feedStatus(source),
+      replication: followedOf(source),
+      feed: feedOf(source),
       notReady: whyNotReady({ raft, log, serving })?.reason ?? null,
       alarms: [
         ...source.admin.bootstrap.guard.alarms,

@@ -1,6 +1,7 @@
 import t from 'tap';
 import { ErrorReply } from '../../../src/resp/reply.ts';
 import { CopyWaits, storedBy } from '../../../src/server/dispatch/copies.ts';
+import { ConsumerCount } from '../../../src/server/replication/cluster/acknowledgements.ts';
 import { configurationOf } from '../../raft/support/solo.ts';
 
 /** One of three voters, beside reader 4. The leader has entry 10; `matches` are those of nodes 2 to 4. */
@@ -24,7 +25,10 @@ function member(isLeader = true) {
     if (asks) state.asked++;
     return state.replicas;
   };
-  const acknowledgements = { refresh: (all) => counts.splice(0, counts.length, ...all) };
+  const acknowledgements = {
+    begin: () => new ConsumerCount(),
+    refresh: (all) => counts.splice(0, counts.length, ...all),
+  };
   const waits = new CopyWaits({
     world: {
       clock: { monotonic: () => state.now },
@@ -33,7 +37,7 @@ function member(isLeader = true) {
     events: { turnEnded },
     node: { replica },
     own: { run: (_, answer) => questions.push(answer) },
-    replication: { replicas: { countWith, acknowledgements } },
+    services: { replication: { replicas: { countWith, acknowledgements } } },
   });
   /** Returns the session, whose `answers` are the copies that it is told of. */
   const wait = (wanted, fields = {}) => {

@@ -43,7 +43,6 @@ function routeOf(words, earlier, { isLeader = false, slots = null, settings = {}
         store: { isSharding: false },
         founding: { isPending: false },
       },
-      replication: { following: { configured: { isPending: false } } },
       backpressure: { isOn: false },
       interceptors: [],
     },

@@ -206,7 +206,7 @@ t.test('import is wary of a base from release 0.3, which names no slots', async 
 t.test('copies of a source on release 0.3 keep to their group when it is upgraded', async (t) => {
   const { sites, source, pass, archive } = start([1, 1]);
   const [first, second] = source.nodes;
-  const { replicas } = first.server.replication;
+  const { replicas } = first.server.services.replication;
   replicas.coverage = () => new ErrorReply('ERR Unrecognized REPLCONF option: scope');
   const tool = await archive('old', first);
   t.match(tool.lines.join(), 'runs an earlier release');

@@ -39,6 +39,8 @@ export const TOO_OLD_FOR_AUTOMATIC_RULES: ErrorReply = new ErrorReply(
 
 /** On a leader: admits the pieces that other groups send, and deletes the keys that moves leave behind. */
 export class Intake {
+  /** Called before the last piece arrives from a group that feeds replicas, so that this one can too. */
+  beforeFedKeys: (leader: Replica) => void = () => {};
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
   readonly #locks: LockQueue;
@@ -111,7 +113,7 @@ export class Intake {
     };
     const append = (): void => {
       if (message.hasFeed === true && piece.isLast && this.#store.leader === leader)
-        this.#host.replication.replicas.openAhead(leader);
+        this.beforeFedKeys(leader);
       this.#store.change({ kind: 'piece', piece }, stored, keys);
     };
     leader.space.whenRoom(() => this.#locks.admitPiece(leader, append));

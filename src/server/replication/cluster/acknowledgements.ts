@@ -1,4 +1,5 @@
 /** Finds out for WAIT how many copies have a client's writes, and for a copy whether it has all. */
+
 import { FIFTH_LEVEL, FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import { Malformed, readPeerJson } from '../../../base/peer-json/read.ts';
 import { fanOut } from '../../../client/fan-out.ts';
@@ -10,6 +11,7 @@ import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { ALL_SLOTS, normalized, without } from '../../../slots/ranges.ts';
 import { textIn } from '../../groups/calls/own-commands.ts';
 import { holdersOf } from '../../groups/cross-group/plan.ts';
+import type { RemoteReplicas } from '../../node/services/replication.ts';
 import { isLoneServer } from '../../policy/lone-server.ts';
 import type { FeedHost } from '../feed/feed-entries.ts';
 import type { FeedProgress } from './feed-requests.ts';
@@ -17,10 +19,8 @@ import { Leaders } from './leaders.ts';
 import { REPORT_INTERVAL, type StoredOffset, type StoredOffsets } from './stored-offsets.ts';
 
 /** The state of one WAIT. It asks for all that the groups had written when they were first asked. */
-export class ConsumerCount {
-  /** The standbys and archives of a sharded cluster. */
+export class ConsumerCount implements RemoteReplicas {
   count = 0;
-  /** The replicas of single groups: of this node's, and the fewest of any. */
   replicas = { own: 0, fewest: 0 };
   /** By group: the end of its feed that a copy must have stored. */
   #goals: ReadonlyMap<string, FeedProgress> = new Map();
@@ -111,6 +111,10 @@ export class Acknowledgements {
           : endText(progress, replica.keyspace.isFollowing),
       );
     });
+  }
+
+  begin(): ConsumerCount {
+    return new ConsumerCount();
   }
 
   /** Updates the counts when all groups have answered. It does nothing while a question is under way. */

@@ -6,6 +6,7 @@ import type { DiskReserve } from '../../../replica/space/disk-reserve.ts';
 import { NoRoom } from '../../../replica/space/sync-space.ts';
 import { isError } from '../../../resp/reply.ts';
 import type { File } from '../../../world/world.ts';
+import type { RdbFile } from '../../node/services/replication.ts';
 import type { Shared } from '../../node/shared.ts';
 import { type ExportFacts, ExportRun } from './export-run.ts';
 
@@ -35,7 +36,7 @@ interface Writing {
 }
 
 /** Where `save` is set, each save also writes `dbfilename`: an RDB file, for Redis and for backup scripts. */
-export class DumpFile {
+export class DumpFile implements RdbFile {
   /** When this process last wrote it, in ms since the epoch. */
   savedAt: number | null = null;
   /** Why the last try failed; null: it did not. */
@@ -64,7 +65,7 @@ export class DumpFile {
     return this.#writing !== null || this.#waiting.length > 0;
   }
 
-  /** Changes to the dataset that the file lacks. Snapshots for the log's sake do not reset them. */
+  /** Snapshots for the log's sake do not reset this count. */
   get changes(): number {
     const { replica } = this.#host.node;
     if (replica === null) return 0;

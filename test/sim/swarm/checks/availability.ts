@@ -280,7 +280,7 @@ export class Availability {
     const isCutOff = (a: Node): boolean => leaders.some((b) => !this.areLinked(a, b));
     this.#states.observe('leaders', leaders.some(isCutOff));
     const isCopySlow = [...this.#impaired, ...this.#slow, ...this.#distant].some(({ server }) =>
-      server?.replication.replicas.list().some(({ state }) => state === 'wait_bgsave'),
+      server?.services.replication.replicas.list().some(({ state }) => state === 'wait_bgsave'),
     );
     const isPaused = isCopySlow && leaders.some(({ server }) => server?.groups.locks.isPaused);
     this.#states.observe('pause for a slow copy', isPaused);

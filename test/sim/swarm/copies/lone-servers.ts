@@ -35,7 +35,9 @@ export class Lone {
   }
 
   get isCandidate(): boolean {
-    return this.node.machine.running && this.node.server?.replication.failover.priority > 0;
+    return (
+      this.node.machine.running && this.node.server?.services.replication.failover.priority > 0
+    );
   }
 
   follows({ node }: Lone): boolean {

@@ -1,0 +1,15 @@
+import { routeOfCopy } from '../../server/dispatch/copy-routes.ts';
+import type { Interceptor } from '../../server/dispatch/interceptor.ts';
+import type { Core, Feature } from '../../server/feature.ts';
+import { Replication } from '../../server/replication/replication.ts';
+
+/** Speaks Redis's replication: follows a Redis, feeds replicas and standbys, reads and writes RDB files. */
+export function replication(core: Core): Feature {
+  const service = new Replication(core);
+  core.groups.intake.beforeFedKeys = (leader) => service.replicas.openAhead(leader);
+  const interceptor: Interceptor = {
+    admit: (replica, _session, task) =>
+      routeOfCopy(service.following, replica, task, core.settings),
+  };
+  return { interceptor, services: { replication: service } };
+}
