@@ -73,7 +73,7 @@ const WITH_COMMANDS: readonly string[] = ['budget', 'geo', 'search'];
 const SERVER_LAYERS: readonly string[] = [
   'schemas',
   ...['errors.ts', 'session', 'observe', 'statistics.ts', 'node', 'eviction', 'memory-guard.ts'],
-  ...['access', 'pubsub', 'policy', 'scripts', 'proxy', 'groups', 'replication', 'dispatch'],
+  ...['access', 'pubsub', 'policy', 'scripts', 'proxy', 'groups', 'dispatch'],
   ...['status', 'local', 'standalone', 'witness', 'owner'],
 ];
 

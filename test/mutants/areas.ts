@@ -68,14 +68,14 @@ export const AREAS: Readonly<Record<string, Area>> = {
     sources: [
       ...within('src/commands', 'feed/ancestry.ts feed/position.ts follow/state.ts'),
       ...within(
-        'src/server/replication/cluster',
+        'src/features/replication/cluster',
         'acknowledgements.ts cursor.ts relations.ts stored-offsets.ts',
       ),
       'src/server/dispatch/copies.ts',
     ],
     tests: [
       ...within('commands', 'feed/position feed/ancestry follow/state'),
-      ...within('server/replication/cluster', 'stored-offsets relations acknowledgements'),
+      ...within('features/replication/cluster', 'stored-offsets relations acknowledgements'),
       'server/dispatch/copies',
     ],
   },

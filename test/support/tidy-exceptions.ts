@@ -119,6 +119,6 @@ export const JSON_PARSERS: Readonly<Record<string, number>> = {
   'src/commands/slots/placement-entry.ts': 2,
   'src/commands/slots/slot-entry.ts': 1,
   'src/keyspace/keyspace.ts': 1,
-  'src/server/replication/files/translation.ts': 1,
+  'src/features/replication/files/translation.ts': 1,
   'src/slots/commit/ledger.ts': 2,
 };

@@ -1,4 +1,4 @@
-/** Which histories a group's feed has had: see "Ancestry" in `server/replication/SPEC.md`. */
+/** Which histories a group's feed has had: see "Ancestry" in `features/replication/SPEC.md`. */
 import { type FeatureLevel, FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { FeedState } from '../../keyspace/feed.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';

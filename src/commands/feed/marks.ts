@@ -1,4 +1,4 @@
-/** What a sharded group's feed says besides its writes: see `server/replication/cluster/SPEC.md`. */
+/** What a sharded group's feed says besides its writes: see `features/replication/cluster/SPEC.md`. */
 import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Args } from '../../resp/args.ts';

@@ -1,6 +1,6 @@
 /**
  * One group's share of what a standby of several groups commits: see
- * `server/replication/cluster/SPEC.md`.
+ * `features/replication/cluster/SPEC.md`.
  */
 import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import { FOLLOW_STATE_KEY, type Keyspace } from '../../keyspace/keyspace.ts';

@@ -1,7 +1,7 @@
-import { routeOfCopy } from '../../server/dispatch/copy-routes.ts';
 import type { Interceptor } from '../../server/dispatch/interceptor.ts';
 import type { Core, Feature } from '../../server/feature.ts';
-import { Replication } from '../../server/replication/replication.ts';
+import { routeOfCopy } from './admission.ts';
+import { Replication } from './replication.ts';
 
 /** Speaks Redis's replication: follows a Redis, feeds replicas and standbys, reads and writes RDB files. */
 export function replication(core: Core): Feature {

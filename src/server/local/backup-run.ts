@@ -8,7 +8,7 @@ import { countSlots } from '../../slots/ranges.ts';
 import { served } from '../../slots/state.ts';
 import type { SnapshotEntry } from '../../world/snapshot-store.ts';
 import type { Clock } from '../../world/world.ts';
-import { FreshSnapshot, IDLE_MS, STORE_GONE } from '../replication/files/fresh-snapshot.ts';
+import { FreshSnapshot, IDLE_MS, STORE_GONE } from './fresh-snapshot.ts';
 
 /** Most bytes of records in a reply, unless a single record is larger. */
 const MAX_PORTION_BYTES: number = 1024 * 1024;

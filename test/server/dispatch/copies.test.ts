@@ -1,7 +1,7 @@
 import t from 'tap';
+import { ConsumerCount } from '../../../src/features/replication/cluster/acknowledgements.ts';
 import { ErrorReply } from '../../../src/resp/reply.ts';
 import { CopyWaits, storedBy } from '../../../src/server/dispatch/copies.ts';
-import { ConsumerCount } from '../../../src/server/replication/cluster/acknowledgements.ts';
 import { configurationOf } from '../../raft/support/solo.ts';
 
 /** One of three voters, beside reader 4. The leader has entry 10; `matches` are those of nodes 2 to 4. */

@@ -6,7 +6,7 @@ import { SnapshotLoader } from '../../../src/replica/snapshot/store/loader.ts';
 import { type StoredMeta, unpackMeta } from '../../../src/replica/snapshot/store/meta.ts';
 import { splitEntries } from '../../../src/replica/snapshot/transfer/frames.ts';
 import { MAX_BACKUPS } from '../../../src/server/local/backups.ts';
-import { IDLE_MS } from '../../../src/server/replication/files/fresh-snapshot.ts';
+import { IDLE_MS } from '../../../src/server/local/fresh-snapshot.ts';
 import { MemorySnapshotStores } from '../../../src/world/memory-snapshot-store.ts';
 import type { SnapshotEntry } from '../../../src/world/snapshot-store.ts';
 import { Simulation } from '../../sim/machine/sim-world.ts';

@@ -2,13 +2,13 @@
 import t from 'tap';
 import { ChangeReader } from '../../../src/admin/migrate/feed/changes.ts';
 import { Prng } from '../../../src/base/prng.ts';
-import { encodeCommand } from '../../../src/resp/command-encoder.ts';
 import {
   cursorText,
   FeedGap,
   parseCursor,
-} from '../../../src/server/replication/cluster/cursor.ts';
-import { Merger } from '../../../src/server/replication/cluster/merger.ts';
+} from '../../../src/features/replication/cluster/cursor.ts';
+import { Merger } from '../../../src/features/replication/cluster/merger.ts';
+import { encodeCommand } from '../../../src/resp/command-encoder.ts';
 import { SEED } from '../../support/seed.ts';
 import { between, pick, shuffled } from '../swarm/random.ts';
 

@@ -21,7 +21,7 @@ interface Line {
  * All states that a source has had, also those that it has lost since.
  *
  * A copy may get a group's part of a transaction as early as its lock, and a slot's keys as soon as they
- * have left their former group (`src/server/replication/cluster/SPEC.md`, "Merging"). So such states begin
+ * have left their former group (`src/features/replication/cluster/SPEC.md`, "Merging"). So such states begin
  * earlier than they were seen, and the last state of a slot that leaves never ends.
  */
 export class History {

@@ -67,14 +67,14 @@ export const PATCHES: Readonly<Record<string, readonly Patch[]>> = {
   /** A standby of several groups divides SORT by its declared keys, and commits a batch without trying it. */
   'half-batch': [
     atStart('commands/follow/group-part.js', 'batchRefusal', 'return null;'),
-    atStart('server/replication/follow/all-groups/division.js', 'hasPatterns', 'return false;'),
+    atStart('features/replication/follow/all-groups/division.js', 'hasPatterns', 'return false;'),
   ],
   /** A standby that gives up a group keeps its position. */
   'position-outlives-data': [atStart('commands/follow/state.js', 'voidPosition', 'return;')],
   /** The offset from which a feed is kept for a consumer counts as stored by it. */
   'wait-counts-retention': [
     [
-      'server/replication/cluster/feed-requests.js',
+      'features/replication/cluster/feed-requests.js',
       /if \(!this.#retention.renew\(consumer, /,
       'this.#stored.note(feed, consumer, { offset, isOfCluster: true }); $&',
     ],
