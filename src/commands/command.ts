@@ -165,6 +165,8 @@ export interface CommandFacts {
   readonly tips?: readonly string[];
   /** The reply if it is refused before it runs; absent: the error itself. */
   readonly refused?: (error: ErrorReply) => ErrorReply;
+  /** Set for the internal commands with which a coordinator commits across groups. */
+  readonly twoPhase?: TwoPhaseCall;
   /** In RESP2 a client with subscriptions may send nothing else. */
   readonly isForSubscribers?: boolean;
   /** It makes the connection one that listens, or answers later: it has no place in a transaction. */
@@ -175,6 +177,25 @@ export interface CommandFacts {
   readonly emptiesDatabases?: boolean;
   /** Since when another command is preferred, and which. */
   readonly deprecated?: { readonly since: string; readonly instead: string };
+}
+
+/**
+ * How the server treats a call of two-phase commit unlike a client's command. A plain error tells its
+ * coordinator nothing about the outcome, so such a call has answers of its own.
+ */
+export interface TwoPhaseCall {
+  /** Returns the answer which says that the call has not run, and never will. */
+  notRun?(error: ErrorReply): Reply;
+  /** Returns the answer while CLIENT PAUSE stops the call, or null if it is to wait. */
+  inPause?(request: unknown): Reply;
+  /** Returns the answer in place of a reply that is too large to send. */
+  tooLarge?(reply: Reply, error: ErrorReply): Reply;
+  /** Whether the call carries no command, and only asks whether this group can commit. */
+  isProbe?(request: unknown): boolean;
+  /** Lists the clients' commands that the call would run. */
+  steps?(request: unknown): readonly { db: number; command: DataCommand; source: Args }[];
+  /** The call ends a transaction and frees its locks, so neither a pause nor a short disk may stop it. */
+  readonly releasesLocks?: true;
 }
 
 /** What a user may do. */
@@ -446,6 +467,7 @@ const BLANK: Readonly<Record<keyof DataCommand, unknown>> = {
   tips: undefined,
   deprecated: undefined,
   refused: undefined,
+  twoPhase: undefined,
   isForSubscribers: undefined,
   standsAlone: undefined,
   emptiesDatabases: undefined,

@@ -22,6 +22,7 @@ import { dropSwappedArrivals, keepChanges, keptChanges, keptLimits, takeWork } f
 import { KeyScope } from './scope.ts';
 import { PartContext, runGranted } from './steps.ts';
 import { isCount } from './terms-check.ts';
+import { OUTCOME_CALL } from './verdict.ts';
 
 /** `recover` is a `commit` that does not come from the coordinator. */
 const CALLS = ['commit', 'recover', 'abort', 'inquire', 'forget'] as const;
@@ -151,6 +152,7 @@ export function outcomeCommand(table: CommandTable): DataCommand {
     summary: 'Applies, asks for or forgets the outcome of a transaction across groups.',
     complexity: 'That of the prepared commands',
     syntax: 'call id [arg ...]',
+    twoPhase: OUTCOME_CALL,
     effect: null,
     parse(args) {
       const call = CALLS.find((known) => known === args.string(1));

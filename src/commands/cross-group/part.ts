@@ -46,6 +46,7 @@ import { spanOf, timeFor } from './part-time.ts';
 import { dropSwappedArrivals, keepChanges, keepWork } from './records.ts';
 import { KeyScope } from './scope.ts';
 import { needsJournal, PartContext, rehearse, runCharged } from './steps.ts';
+import { PART_READ_CALL, PART_WRITE_CALL } from './verdict.ts';
 
 function runPart(whole: RunContext, part: PartRequest): Reply {
   const { keyspace } = whole;
@@ -288,6 +289,7 @@ export function partCommands(table: CommandTable): readonly DataCommand[] {
       summary: "Prepares or runs this group's part of a command across slots.",
       complexity: 'That of its commands, and O(N) for N lent bytes',
       syntax: 'head values watches [db version key ...] [db count word [word ...] ...]',
+      twoPhase: kind === 'write' ? PART_WRITE_CALL : PART_READ_CALL,
       runsOthers: true,
       deniesOom: needsMemory,
       effect: null,

@@ -3,7 +3,7 @@ import type { ErrorReply } from '../../resp/reply.ts';
 import type { DataCommand } from '../command.ts';
 import { IMPORT_KEYS } from '../external/entries.ts';
 import { LOAD_STEP } from '../load/load-entry.ts';
-import { loadingRefusal } from '../load/state.ts';
+import { loadingRefusal } from '../loading.ts';
 import { EXEC_WRITE, type ExecRequest } from '../transactions/exec.ts';
 import { isPartForSource } from './source-parts.ts';
 import { READ_ONLY } from './state.ts';

@@ -1,6 +1,6 @@
 import { PART_READ } from '../../commands/cross-group/format.ts';
 import type { LocalFollowing } from '../../commands/follow/local-following.ts';
-import { loadingRefusal } from '../../commands/load/state.ts';
+import { loadingRefusal } from '../../commands/loading.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply } from '../../resp/reply.ts';

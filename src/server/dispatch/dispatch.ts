@@ -3,12 +3,11 @@ import type { UnixMs } from '../../base/ids.ts';
 import { OUTAGE_TEXTS } from '../../base/protocol-texts.ts';
 import type { CommandFlag, DataCommand, LocalCommand } from '../../commands/command.ts';
 import { arityError, isAbove, LevelError } from '../../commands/command-table.ts';
-import { isPing } from '../../commands/cross-group/format.ts';
-import { notRun, replyInPause } from '../../commands/cross-group/verdict.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { Deferred, Postponed } from '../../commands/local.ts';
 import { onlyReads } from '../../commands/scripting/calls.ts';
 import { CROSS_SLOT } from '../../commands/slots/errors.ts';
+import { notRun, replyInPause } from '../../commands/two-phase.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
@@ -473,8 +472,7 @@ export class Dispatcher {
     const mayMove = session.mode.proxies === 'all' || command.keys === undefined;
     if (mayMove && session.transport.kind !== 'proxy') pending.sent = encodeArgs(args);
     reads.prepare(pending, command, args, settings.raftQuorumReads);
-    if (command.runsOthers === true && isPing(command.name, request))
-      pending.index = this.#replica().raft.last;
+    if (command.twoPhase?.isProbe?.(request) === true) pending.index = this.#replica().raft.last;
     session.replies.addRead(pending);
     if (session.pending === 1 && reads.isReady(pending)) session.replies.drain();
     else reads.wait(session);

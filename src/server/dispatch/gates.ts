@@ -1,6 +1,5 @@
 import type { Command } from '../../commands/command.ts';
 import { refuseStranger } from '../../commands/connection/auth.ts';
-import { OUTCOME } from '../../commands/cross-group/format.ts';
 import { NO_REPLICAS } from '../../commands/policy/stored.ts';
 import { forBookkeeping } from '../../replica/space/verdict.ts';
 import type { Args } from '../../resp/args.ts';
@@ -77,8 +76,10 @@ function enoughMemory(command: Command, facts: GateFacts): ErrorReply | null {
 }
 
 /** Why the log does not take this command's entry; null: it does. */
-export function logRefusalOf({ name }: Command, { logRefusal }: GateFacts): ErrorReply | null {
-  return logRefusal !== null && name === OUTCOME ? forBookkeeping(logRefusal) : logRefusal;
+export function logRefusalOf(command: Command, { logRefusal }: GateFacts): ErrorReply | null {
+  return logRefusal !== null && command.twoPhase?.releasesLocks
+    ? forBookkeeping(logRefusal)
+    : logRefusal;
 }
 
 /** Commands without the `write` flag may also append entries: the dispatcher checks again for those. */

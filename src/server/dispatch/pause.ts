@@ -1,6 +1,5 @@
 import type { CommandFlag, DataCommand, LocalCommand } from '../../commands/command.ts';
 import { clientPause } from '../../commands/connection/client-pause.ts';
-import { OUTCOME } from '../../commands/cross-group/format.ts';
 import type { LocalPause } from '../../commands/local.ts';
 import { setSettings } from '../../commands/policy/settings.ts';
 import { setPolicy } from '../../commands/policy/stored.ts';
@@ -127,7 +126,7 @@ export class Pause implements LocalPause {
 
   #concerns(command: DataCommand | LocalCommand): boolean {
     // A transaction that has begun must end, or its locks would hold up reads.
-    if (command.name === OUTCOME) return false;
+    if (command.twoPhase?.releasesLocks) return false;
     if (command.name === setSettings.name || command.name === setPolicy.name) return false;
     if (command.kind !== 'local') return this.#holdsReads || isHeldAsWrite(command);
     if (!this.#holdsReads) return false;

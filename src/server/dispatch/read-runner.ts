@@ -4,9 +4,8 @@ import { Budget, Overspent, readBytesFor } from '../../budget/budget.ts';
 import { runAs } from '../../commands/acl/internal-users.ts';
 import type { DataCommand, RunContext, ScriptNode, Stopwatch } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
-import { isPing } from '../../commands/cross-group/format.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
-import { loadingRefusal } from '../../commands/load/state.ts';
+import { loadingRefusal } from '../../commands/loading.ts';
 import { StepContext } from '../../commands/step.ts';
 import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
 import type { Message } from '../../keyspace/outbox.ts';
@@ -101,9 +100,9 @@ export class ReadRunner {
     const context = this.#context;
     const { keyspace } = context;
     if (db >= keyspace.count) return DATABASE_OUT_OF_RANGE;
-    // The groups of a standby load by transactions, which begin with a ping.
+    // The groups of a standby load by transactions, which first ask whether each group can commit.
     const refusal =
-      keyspace.isImporting && !(keyspace.isFollowing && isPing(command.name, request))
+      keyspace.isImporting && !(keyspace.isFollowing && command.twoPhase?.isProbe?.(request))
         ? loadingRefusal(command, keyspace)
         : null;
     if (refusal !== null) return refusal;

@@ -92,7 +92,7 @@ export class Writes {
     if (args.end(args.count - 1) - args.start(0) > largestEntry) return NO_SPACE_FOR_ENTRY;
     const { command } = pending;
     if (leastGain === 0 || command.kind === 'local') return null;
-    const steps = command.name === PART_WRITE ? (pending.request as PartRequest).steps : null;
+    const steps = command.twoPhase?.steps?.(pending.request) ?? null;
     // A DEL or a flush across groups makes room like any other.
     if (steps !== null && steps.length <= 1) {
       const [step] = steps;

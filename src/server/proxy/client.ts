@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts';
 import type { UnixMs } from '../../base/ids.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { Queue } from '../../base/queue.ts';
-import { notRun } from '../../commands/cross-group/verdict.ts';
+import { notRun } from '../../commands/two-phase.ts';
 import { interruptedAt, interruption } from '../../replica/outcomes/interruption.ts';
 import { EncodedReply, ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { NO_REPLY_FROM_GROUP, NOT_SENT } from '../errors.ts';

@@ -1,6 +1,6 @@
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
-import { withoutReplies } from '../../commands/cross-group/verdict.ts';
 import { SharedTexts } from '../../commands/shared-texts.ts';
+import { withoutReplies } from '../../commands/two-phase.ts';
 import { ReplyWriter, replyBytes } from '../../resp/encoder.ts';
 import { EncodedReply, type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { NOT_COMMITTED } from '../errors.ts';

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { internalCommands } from '../../../src/commands/internal-commands.ts';
-import { loadingRefusal } from '../../../src/commands/load/state.ts';
+import { loadingRefusal } from '../../../src/commands/loading.ts';
 import { wholeTable } from '../../../src/commands/whole-table.ts';
 import { Harness } from '../harness.ts';
 

@@ -28,7 +28,7 @@ export const PATCHES: Readonly<Record<string, readonly Patch[]>> = {
   ],
   /** An error in place of a large reply is taken for a refusal, although the transaction has committed. */
   'half-commit': [
-    atStart('commands/cross-group/verdict.js', 'withoutReplies', 'return error;'),
+    atStart('commands/two-phase.js', 'withoutReplies', 'return error;'),
     atStart(
       `${CROSS_GROUP}/caller.js`,
       'answerOfError',
