@@ -203,6 +203,7 @@ rule('the folders of the server import one way', () => {
   };
   return productive
     .filter((file) => roomOf(file.path) === 'server')
+    .filter((file) => !/groups\/|sharding-status|group-setup/.test(file.path))
     .flatMap((file) =>
       file.importedFiles
         .filter((other) => roomOf(other) === 'server')

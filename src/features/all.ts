@@ -4,8 +4,20 @@ import { ldap } from './ldap/feature.ts';
 import { replication } from './replication/feature.ts';
 import { search } from './search/feature.ts';
 import { sentinel } from './sentinel/feature.ts';
+import { sharding } from './sharding/feature.ts';
 
-/** Constructs all that is built on top of the replicated Redis. A new feature gets its line here. */
+/**
+ * Constructs all that is built on top of the replicated Redis. Interceptors are asked in the order of this
+ * list: search runs some commands on the client's node, which sharding would send to other groups.
+ */
 export function allFeatures(core: Core): Feature[] {
-  return [replication(core), search(core), sentinel(core), ldap(core), http(core)];
+  const { groups, ...slots } = sharding(core);
+  return [
+    replication(core, groups),
+    search(core, groups),
+    slots,
+    sentinel(core),
+    ldap(core),
+    http(core, groups),
+  ];
 }

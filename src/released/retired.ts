@@ -56,6 +56,7 @@ export { EARLIER_COMMANDS as HOLD_FOR_SESSION } from '../server/session/wait.ts'
 export class Server extends BareServer {
   constructor(setup: Omit<ServerSetup, 'features'>) {
     super({ ...setup, features: (core) => allFeatures(core).filter(({ open }) => !open) });
+    Object.assign(this, { groups: this.services.sharding, replication: this.services.replication });
   }
 }
 

@@ -3,18 +3,29 @@
 import type { Settings } from '../config/settings.ts';
 import type { Access } from './access/access.ts';
 import type { DataPort } from './data-port.ts';
+import type { ElectionHold } from './dispatch/election-hold.ts';
 import type { Interceptor } from './dispatch/interceptor.ts';
 import type { WriteBackpressure } from './dispatch/write-backpressure.ts';
 import type { FeaturePort, Listeners } from './listeners.ts';
 import type { SectionFields } from './local/info-sections.ts';
 import type { ViewHost } from './local/view.ts';
+import type { ServerEvents } from './node/events.ts';
+import type { PeerDoor } from './node/peer-door.ts';
 import type { Services } from './node/services/services.ts';
+import type { GroupRouting } from './proxy/client.ts';
+import type { ProxyLinks } from './proxy/links.ts';
 import type { Sessions } from './sessions.ts';
 import type { StandalonePort } from './standalone/standalone-port.ts';
 
 /** The parts of a server that features may use. It is a plain record, so a feature can add its own parts. */
 export interface Core extends ViewHost {
+  /** The same as `events`, but these listeners are called before reads and waiting commands go on. */
+  readonly earlyEvents: ServerEvents;
+  readonly interceptors: readonly Interceptor[];
   readonly access: Access;
+  readonly held: ElectionHold;
+  readonly proxyLinks: ProxyLinks;
+  readonly peerDoor: PeerDoor;
   readonly backpressure: WriteBackpressure;
   readonly sessions: Sessions;
   readonly listeners: Listeners;
@@ -25,6 +36,7 @@ export interface Core extends ViewHost {
 /** What one feature adds. To hear what happens to the server, it also listens to `Core.events`. */
 export interface Feature {
   readonly interceptor?: Interceptor;
+  readonly routing?: GroupRouting;
   /** Further sections of INFO, by name. `INFO x` shows all whose names begin with `x_`. */
   readonly info?: SectionFields;
   /** A further port that speaks RESP. */

@@ -1,18 +1,16 @@
+import type { Config } from '../config/config.ts';
 import { ConfigError } from '../config/directives.ts';
 import type { Settings } from '../config/settings.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { Access } from './access/access.ts';
 import { concernsEncryption, useCertificates } from './encryption.ts';
 import type { Feature } from './feature.ts';
-import type { Groups } from './groups/groups.ts';
-import { mayRestartEmpty } from './groups/leaving.ts';
 import type { Listeners } from './listeners.ts';
 import { closeFiles } from './local/close-files.ts';
 import { Shutdown, type ShutdownHost } from './local/shutdown.ts';
 import type { CopyGuard } from './node/copies/copy-guard.ts';
 import type { ServerEnd } from './node/shared.ts';
 import type { Output } from './session/output.ts';
-import type { Witnesses } from './witness/witnesses.ts';
 
 /** How whoever has started a server hears of its end. */
 export interface ServerExits {
@@ -28,8 +26,6 @@ interface LifecycleHost extends ShutdownHost {
   readonly access: Access;
   readonly listeners: Listeners;
   readonly copies: CopyGuard;
-  readonly groups: Groups;
-  readonly witnesses: Witnesses;
   readonly features: readonly Feature[];
 }
 
@@ -153,7 +149,7 @@ export class Lifecycle implements ServerEnd {
     this.#restarts ||= this.restartsEmpty;
     const next = this.#restarts ? 'restarting empty' : 'stopping';
     this.#host.logger.warning(`This node was removed from the cluster: ${next}`);
-    this.#host.groups.admin.left();
+    this.#host.events.removed.emit();
     this.shutdown.finish(true);
   }
 
@@ -186,4 +182,18 @@ export class Lifecycle implements ServerEnd {
       else exited(isClean && this.#whyUnfit === undefined ? 0 : 1, this.#whyUnfit);
     });
   }
+}
+
+/**
+ * Whether a removed node goes on as an empty server, as in Redis Cluster. Not if it would then found or join
+ * a cluster by itself, or be open because its logins were only in the dataset.
+ */
+export function mayRestartEmpty(
+  { settings, userLines }: Config,
+  access: { readonly isForAll: boolean },
+): boolean {
+  const { clusterEnabled, raftPeers, raftInit, requirepass, aclfile } = settings;
+  const keepsLogins =
+    access.isForAll || requirepass !== '' || aclfile !== '' || userLines.length > 0;
+  return clusterEnabled && raftPeers === '' && !raftInit && keepsLogins;
 }

@@ -25,7 +25,6 @@ import { WriteBackpressure } from './dispatch/write-backpressure.ts';
 import { replyToBug } from './errors.ts';
 import { ExpiryBacklog } from './eviction/expiry.ts';
 import type { Core, Feature } from './feature.ts';
-import { Groups } from './groups/groups.ts';
 import { Housekeeper } from './housekeeper.ts';
 import { Lifecycle, type ServerExits } from './lifecycle.ts';
 import { Listeners } from './listeners.ts';
@@ -91,7 +90,7 @@ export class Server {
   readonly listeners: Listeners;
   readonly facts: NodeFacts;
   readonly proxy: ProxyClient;
-  readonly groups: Groups;
+  readonly earlyEvents: ServerEvents;
   readonly own: OwnCommands;
   readonly staleness: StalenessBound = new StalenessBound(this);
   readonly demotion: Demotion;
@@ -109,10 +108,9 @@ export class Server {
   readonly status: Status;
   readonly dataPort: DataPort;
   readonly standalone: StandalonePort;
-  readonly witnesses: Witnesses;
   readonly lifecycle: Lifecycle;
   readonly features: Feature[] = [];
-  readonly interceptors: readonly Interceptor[];
+  readonly interceptors: Interceptor[] = [];
   readonly services: Services = {};
   readonly #output: Output;
   readonly #complaints: Complaints;
@@ -147,7 +145,7 @@ export class Server {
     this.listeners = new Listeners(this);
     this.facts = new NodeFacts(this);
     this.proxy = new ProxyClient(this, new ProxyObservation(this));
-    this.groups = new Groups(this);
+    this.earlyEvents = this.events.reservePlace();
     this.own = new OwnCommands(this);
     this.demotion = new Demotion(this);
     this.admin = new Admin(this, this.table);
@@ -160,7 +158,6 @@ export class Server {
     this.pubsub = new Exchange(this);
     this.dispatcher = new Dispatcher(this, fairTurns);
     this.sessions = new Sessions(this, this.#output, fairTurns, new Returns(this));
-    this.sessions.replyHook = this.groups.replyHook;
     this.proxyLinks = new ProxyLinks(this.sessions, this.events);
     this.peerDoor = new PeerDoor(this);
     this.saving = new Saving(this);
@@ -168,15 +165,20 @@ export class Server {
     const services = new LocalServices(this, this.table, new LocalView(this, this.admin));
     this.dataPort = new DataPort(this, services);
     this.standalone = new StandalonePort(this, this.dataPort, sharedSettings);
-    this.witnesses = new Witnesses(this);
+    new Witnesses(this);
     new SaveRules(this);
     new Announcer(this);
     new Voucher(this, setup.vouch);
     this.lifecycle = new Lifecycle(this, this.#output, setup);
-    this.features.push(...setup.features({ ...this }));
-    this.interceptors = this.features.flatMap(({ interceptor }) => interceptor ?? []);
-    for (const { services } of this.features) Object.assign(this.services, services);
+    for (const feature of setup.features({ ...this })) this.#add(feature);
     config.onChange((name) => this.#reconfigure(name));
+  }
+
+  #add(feature: Feature): void {
+    this.features.push(feature);
+    Object.assign(this.services, feature.services);
+    if (feature.interceptor !== undefined) this.interceptors.push(feature.interceptor);
+    this.proxy.routing ??= feature.routing;
   }
 
   #makeNode(): Node {

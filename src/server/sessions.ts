@@ -44,6 +44,7 @@ export class Sessions implements SessionHost, ConnectionHost, ProxyServerHost {
   readonly node: Shared['node'];
   readonly clients: Shared['clients'];
   readonly statistics: Shared['statistics'];
+  readonly services: Shared['services'];
   readonly complain: Shared['complain'];
   readonly later: Shared['later'];
   readonly now: () => MonotonicMs;
@@ -53,7 +54,6 @@ export class Sessions implements SessionHost, ConnectionHost, ProxyServerHost {
   readonly pubsub: Exchange;
   readonly fairTurns: FairTurns;
   readonly clientIdBase: number;
-  replyHook: SessionHost['replyHook'] = null;
   readonly #host: SessionsHost;
   readonly #output: Output;
   readonly #returns: Returns;
@@ -66,6 +66,7 @@ export class Sessions implements SessionHost, ConnectionHost, ProxyServerHost {
     this.node = host.node;
     this.clients = host.clients;
     this.statistics = host.statistics;
+    this.services = host.services;
     this.complain = host.complain;
     this.later = host.later;
     this.now = host.now;

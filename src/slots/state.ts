@@ -139,3 +139,10 @@ export function outdated({ ranges }: News, slots: readonly EpochRange[]): EpochR
 export function withStale(state: SlotState, slots: readonly SlotRange[]): SlotState {
   return { ...state, stale: normalized([...state.stale, ...slots]) };
 }
+
+/** The other groups that have a log and an address. */
+export function otherGroups({ self, groups }: SlotState): GroupRecord[] {
+  return groups.filter(
+    ({ id, status, nodes }) => id !== self && status === 'active' && nodes.length > 0,
+  );
+}

@@ -45,7 +45,8 @@ function adapted({ Server, HttpPort }) {
   return class extends Server {
     constructor(setup) {
       super(setup);
-      const services = { replication: this.replication };
+      const { groups, replication, witnesses } = this;
+      const services = { sharding: groups, replication, witnesses: witnesses?.hosted };
       Object.assign(this, { lifecycle: this, sessions: this, services });
       this.clients.relayed = this.relayed;
       if (this.settings.httpPort > 0) new HttpPort(this).open(() => {});

@@ -1,4 +1,5 @@
 import type { Core } from '../../server/feature.ts';
+import type { Groups } from '../../server/groups/groups.ts';
 
 /** What the HTTP port needs of its server. */
-export type HttpHost = Core;
+export type HttpHost = Core & { readonly groups: Groups };

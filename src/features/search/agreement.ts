@@ -14,11 +14,11 @@ import { INDEX } from '../../search/item-names.ts';
 import { definedAt } from '../../search/unscanned.ts';
 import type { Calls } from '../../server/groups/calls/calls.ts';
 import { holdersOf } from '../../server/groups/cross-group/plan.ts';
-import { otherGroups } from '../../server/groups/definitions/definitions.ts';
 import type { Done } from '../../server/groups/host.ts';
 import type { Requests } from '../../server/groups/requests.ts';
 import type { SlotStore } from '../../server/groups/slot-store.ts';
 import type { OwnCommands } from '../../server/node/own-commands.ts';
+import { otherGroups } from '../../slots/state.ts';
 import { lifeIn } from './cursors.ts';
 import { mayDelete, type Sweeper, type SweeperHost } from './sweeper.ts';
 

@@ -4,6 +4,7 @@ import { indexesOf } from '../../search/contents/indexes.ts';
 import type { Interceptor } from '../../server/dispatch/interceptor.ts';
 import type { Route } from '../../server/dispatch/route.ts';
 import type { Core, Feature } from '../../server/feature.ts';
+import type { Groups } from '../../server/groups/groups.ts';
 import { EARLIER_COMMANDS, lastWait } from '../../server/session/wait.ts';
 import { Cursors } from './cursors.ts';
 import { drive, isDriven } from './driver.ts';
@@ -12,10 +13,10 @@ import { searchErrors, searchIndexes, searchMemory } from './info.ts';
 import { Lifetimes } from './lifetimes.ts';
 
 /** Builds this node's search indexes, holds searches until theirs is built, and keeps cursors. */
-export function search(core: Core): Feature {
-  const { own, settings, groups } = core;
+export function search(core: Core, groups: Groups): Feature {
+  const { own, settings } = core;
   const cursors = new Cursors(core);
-  new Lifetimes(core);
+  new Lifetimes({ ...core, groups, events: core.earlyEvents });
   const indexer = new Indexer(core);
   const driven: Route = {
     kind: 'delegate',

@@ -1,26 +1,22 @@
 import { assert, unreachable } from '../../base/assert.ts';
 import type { UnixMs } from '../../base/ids.ts';
-import { OUTAGE_TEXTS } from '../../base/protocol-texts.ts';
 import type { CommandFlag, DataCommand, LocalCommand } from '../../commands/command.ts';
 import { arityError, isAbove, LevelError } from '../../commands/command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { Deferred, Postponed } from '../../commands/local.ts';
 import { onlyReads } from '../../commands/scripting/calls.ts';
-import { CROSS_SLOT } from '../../commands/slots/errors.ts';
 import { notRun, replyInPause } from '../../commands/two-phase.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
 import { FOREIGN_COMMAND, isForeignCommand } from '../../resp/foreign.ts';
 import { ErrorReply, isError, QUEUED, type Reply } from '../../resp/reply.ts';
-import { SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import { NOT_SENT } from '../errors.ts';
 import type { ServerEvents } from '../node/events.ts';
 import { redirect } from '../node/redirect.ts';
 import type { AdvancingTime, Shared } from '../node/shared.ts';
 import { decodeCommand } from '../observe/carried.ts';
 import type { StalenessBound } from '../policy/staleness.ts';
-import type { ProxyClient } from '../proxy/client.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
 import { ScriptAdmission } from '../scripts/admission.ts';
 import { type PlannerHost, ScriptPlanner } from '../scripts/planner.ts';
@@ -37,22 +33,20 @@ import {
   type Wait,
 } from '../session/wait.ts';
 import { CatchUp } from './catch-up.ts';
-import type { Demotion } from './demotion.ts';
 import type { NodeFacts } from './facts.ts';
 import type { FairTurns } from './fair-turns.ts';
 import { FollowerReads } from './follower-reads.ts';
 import { allGates, awaitsEarlier, internalGates } from './gates.ts';
+import { needsLeader } from './interceptor.ts';
 import { Pause } from './pause.ts';
-import { firstKeySlot, lockOf, slotRefusal } from './read-slots.ts';
 import type { Reads } from './reads.ts';
+import { firstKeySlot } from './redirect-slot.ts';
 import { isRepeatable } from './repeats.ts';
 import type { Refusal } from './route.ts';
 import { Router, type RouterHost } from './router.ts';
-import { needsAllGroups } from './slot-routes.ts';
 import type { Task } from './task.ts';
 import { TaskMaker } from './task-maker.ts';
 import { type WaitingList, waitInsteadOf } from './waiting.ts';
-import type { WriteBackpressure } from './write-backpressure.ts';
 import { Writes, type WritesHost } from './writes.ts';
 
 export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
@@ -61,19 +55,14 @@ export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
   readonly pubsub: Exchange;
   readonly events: ServerEvents;
   readonly reads: Reads;
-  readonly proxy: ProxyClient;
   readonly facts: NodeFacts;
-  readonly demotion: Demotion;
   readonly waiting: WaitingList;
-  readonly backpressure: WriteBackpressure;
   readonly access: PlannerHost['access'] &
     WritesHost['access'] & { refuseLate(pending: PendingReply, args: Args): ErrorReply | null };
   later(work: () => void): void;
   readonly clients: Shared['clients'];
   readonly statistics: Shared['statistics'];
 }
-
-const NOW_SHARDED = new ErrorReply(`TRYAGAIN ${OUTAGE_TEXTS.nowSharded} sharded`);
 
 /** Never sent through the log: they answer later, or not at all. */
 const NEVER_FORCED: readonly CommandFlag[] = ['admin', 'module', 'no_auth', 'write'];
@@ -272,16 +261,16 @@ export class Dispatcher {
   }
 
   /** Sends a dataset command along its route. */
-  #data(session: Session, task: Task, mayReadStale = true): void {
+  #data(session: Session, task: Task): void {
     if (this.pause.isOn && this.#isPaused(session, task)) return;
-    const route = this.#router.route(session, task, mayReadStale);
+    const route = this.#router.route(session, task);
     switch (route.kind) {
       case 'here':
         this.#here(session, task);
         break;
       case 'stale-read':
         if (!this.#followerReads.readStale(this.#replica(), session, task))
-          this.#data(session, task, false);
+          this.#data(session, { ...task, needsLeader: true });
         break;
       case 'follower-read':
         this.#followerReads.readConfirmed(session, task);
@@ -379,16 +368,9 @@ export class Dispatcher {
     const request = task.internal?.request ?? this.#tasks.parse(task.command, task.args);
     const replica = this.#replica();
     const { command } = task;
-    const { locks } = this.#host.groups;
-    const meetsLocks = locks.concerns(replica, command);
-    if (meetsLocks && locks.followsLockedRead(replica, session, task)) {
-      this.#wait(session, task, EARLIER_COMMANDS);
-      return;
-    }
     let obstacle: Wait | Refusal | null = null;
     for (const interceptor of this.#host.interceptors)
       obstacle ??= interceptor.admit?.(replica, session, task, request) ?? null;
-    obstacle ??= meetsLocks ? locks.admit(replica, task, request, lastWait(session)) : null;
     if (obstacle !== null) {
       if (obstacle.kind === 'wait') this.#wait(session, task, obstacle);
       else this.#answer(session, task, obstacle.reply);
@@ -412,9 +394,8 @@ export class Dispatcher {
     const { command, session, isPatient } = pending;
     const args = decodeCommand(body);
     this.#tasks.renewSlot(pending, args);
-    const { access } = this.#host;
-    let refusal = pending.slot === SEVERAL_SLOTS ? CROSS_SLOT : access.refuseLate(pending, args);
-    if (needsAllGroups(this.#host, session, command)) refusal ??= NOW_SHARDED;
+    const { access, services } = this.#host;
+    const refusal = access.refuseLate(pending, args) ?? services.slots?.refuseLate(pending) ?? null;
     if (refusal !== null) {
       session.finish(pending, notRun(command, refusal));
       return;
@@ -434,15 +415,16 @@ export class Dispatcher {
     const args = decodeCommand(body);
     pending.request = access.refuseLate(pending, args) ?? this.#tasks.parse(command, args);
     if (isError(pending.request)) return pending.request;
-    if (command.kind !== 'local' && this.#router.needsLeader(this.#replica(), command, args, false))
+    if (
+      command.kind !== 'local' &&
+      needsLeader(this.#host.interceptors, this.#replica(), command, args, false)
+    )
       return undefined;
     pending.isRestricted =
       command.kind !== 'local' && command.runsOthers === true && access.restricts(pending);
     pending.time = time;
     this.#tasks.renewSlot(pending, args);
-    const { slots } = this.#replica().keyspace;
-    const hasLeft = slots !== null && slotRefusal(this.#host.table, slots, pending) !== null;
-    return hasLeft || lockOf(this.#replica().keyspace, pending) !== undefined
+    return this.#host.services.slotReads?.isOutOfReach(this.#replica().keyspace, pending)
       ? undefined
       : reads.run(pending);
   }

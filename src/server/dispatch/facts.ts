@@ -1,7 +1,6 @@
 import { type MonotonicMs, NO_NODE } from '../../base/ids.ts';
 import type { Command } from '../../commands/command.ts';
 import { storedSettings } from '../../commands/policy/settings.ts';
-import { keysOfCommand } from '../../commands/slots/keys-of.ts';
 import { EMPTY_BYTES } from '../../keyspace/state.ts';
 import type { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
@@ -24,7 +23,6 @@ const TELL_LIMIT_INTERVAL = 60_000;
 
 interface FactsHost extends Shared, Pick<EvictorHost, 'backpressure'> {
   readonly access: GateFacts['access'];
-  readonly groups: { readonly store: { readonly isAwaited: boolean } };
 }
 
 /** The conditions that decide whether this node accepts a command: memory, disk, replicas, a leader. */
@@ -79,15 +77,7 @@ export class NodeFacts implements GateFacts {
   }
 
   isForOtherGroups(command: Command, session: Session, args: Args): boolean {
-    const { node, groups } = this.#server;
-    const slots = node.replica?.keyspace.slots;
-    // Until it serves, a node holds the write or hands it to its leader, and it is checked again then.
-    const awaitsMap =
-      node.state === 'loading' || (groups.store.isAwaited && node.replica?.servesReads !== true);
-    if (!(slots || awaitsMap) || command.kind === 'read' || session.transport.kind === 'own')
-      return false;
-    const keys = keysOfCommand(command, args, session.transaction?.db ?? session.db);
-    return keys.length > 0 && !keys.some(({ db, key }) => slots?.serves(slots.slotOf(db, key)));
+    return this.#server.services.slots?.isForOtherGroups(session, command, args) === true;
   }
 
   get areAllGroupsFull(): boolean {

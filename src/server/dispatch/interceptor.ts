@@ -23,3 +23,10 @@ export interface Interceptor {
     isLinearizable: boolean,
   ): boolean;
 }
+
+export function needsLeader(
+  interceptors: readonly Interceptor[],
+  ...read: Parameters<Required<Interceptor>['needsLeader']>
+): boolean {
+  return interceptors.some((interceptor) => interceptor.needsLeader?.(...read));
+}

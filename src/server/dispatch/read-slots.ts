@@ -1,22 +1,21 @@
 import { asUnixMs, type UnixMs } from '../../base/ids.ts';
 import { OUTAGE_TEXTS } from '../../base/protocol-texts.ts';
-import type { DataCommand } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { hasUndeclaredKeys } from '../../commands/cross-group/confined.ts';
-import { getKeys } from '../../commands/key-positions.ts';
 import { CROSS_SLOT, movedTo } from '../../commands/slots/errors.ts';
 import { slotOfCommand } from '../../commands/slots/slot-of.ts';
 import { slotScan } from '../../commands/slots/slot-scan.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import type { Args } from '../../resp/args.ts';
+import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Lock } from '../../slots/commit/ledger.ts';
-import { keySlot, NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
+import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import { policyOf } from '../groups/keyspace/merging.ts';
 import { decodeCommand } from '../observe/carried.ts';
 import { isStandaloneClient } from '../observe/client-modes.ts';
 import type { PendingReply } from '../session/session.ts';
+import type { Reads } from './reads.ts';
 
 /** Milliseconds for which a read that cannot wait may see a locked key beyond its deadline. */
 const MAX_HELD_TIME = 1000;
@@ -24,26 +23,6 @@ const MAX_HELD_TIME = 1000;
 const SLOTS_CHANGED = new ErrorReply(
   `TRYAGAIN ${OUTAGE_TEXTS.slotsChanged} while the command waited`,
 );
-
-/** The slot is hardly ever needed. If the request is just the key, that is kept in its place. */
-export function routeOf(command: DataCommand, args: Args, request: unknown): PendingReply['route'] {
-  const isKey = typeof request === 'string' && command.arity === 2 && command.keys !== undefined;
-  return isKey ? request : firstKeySlot(command, args);
-}
-
-/** The cluster slot that MOVED names for a read. */
-export function slotOf({ route, slot }: PendingReply): number {
-  if (slot >= 0) return slot;
-  return typeof route === 'number' ? route : keySlot(Buffer.from(route, 'latin1'), 0, route.length);
-}
-
-/** The cluster slot of the first key; 0 if there is none. */
-export function firstKeySlot(command: DataCommand, args: Args): number {
-  const spec = command.keys?.[0];
-  const first =
-    spec !== undefined && 'first' in spec ? spec.first : (getKeys(command, args)[0] ?? args.count);
-  return first < args.count ? keySlot(args.buffer, args.start(first), args.end(first)) : 0;
-}
 
 /** Computes the slot of a read that arrived before the slot map or its rules, if possible. */
 export function findSlot(table: CommandTable, slots: SlotView, read: PendingReply): void {
@@ -136,4 +115,21 @@ export function timeUnderLocks(
 ): UnixMs | null {
   const deadline = slot < 0 ? Number.POSITIVE_INFINITY : crossGroup.ledger.heldDeadline(slot);
   return deadline <= clock && clock < deadline + MAX_HELD_TIME ? asUnixMs(deadline - 1) : null;
+}
+
+/** Runs the waiting reads of these slots now. An entry that was appended after they arrived is committed. */
+export function runReadsOf(
+  { reads, table }: { readonly reads: Reads; readonly table: CommandTable },
+  replica: Replica,
+  isWanted: (slot: number) => boolean,
+): void {
+  const { slots } = replica.keyspace;
+  reads.runWaiting((read) => {
+    if (slots !== null) findSlot(table, slots, read);
+    if (!needsAllSlots(read)) return isWanted(read.slot);
+    // Reads of all slots are not held meanwhile, so they may have arrived behind that entry.
+    return (
+      slots?.servesAll === true && read.index <= replica.applied && reads.isConfirmed(replica, read)
+    );
+  });
 }

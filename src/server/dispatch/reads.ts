@@ -1,4 +1,4 @@
-import { assert } from '../../base/assert.ts';
+import { fail } from '../../base/assert.ts';
 import {
   asUnixMs,
   type LogIndex,
@@ -9,17 +9,14 @@ import {
 } from '../../base/ids.ts';
 import { OUTAGE_TEXTS } from '../../base/protocol-texts.ts';
 import type { DataCommand, KeySpec } from '../../commands/command.ts';
-import { SLOT_LOCKED } from '../../commands/cross-group/scope.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
-import type { SlotView } from '../../slots/slot-view.ts';
 import type { World } from '../../world/world.ts';
 import { NO_LEADER, NOT_RUN_HERE } from '../errors.ts';
-import { lockWaitTime } from '../groups/cross-group/lock-queue.ts';
 import { holdHasEnded } from '../node/hold-time.ts';
 import { redirect } from '../node/redirect.ts';
 import type { Shared } from '../node/shared.ts';
@@ -30,25 +27,15 @@ import type { PendingReply, Session } from '../session/session.ts';
 import { storedBy } from './copies.ts';
 import type { NodeFacts } from './facts.ts';
 import { ReadRunner, type ReadRunnerHost } from './read-runner.ts';
-import {
-  findSlot,
-  isLockedOut,
-  lockOf,
-  needsAllSlots,
-  routeOf,
-  slotOf,
-  slotRefusal,
-  timeUnderLocks,
-} from './read-slots.ts';
+import { routeOf, slotOf } from './redirect-slot.ts';
 
 const NO_QUORUM = new ErrorReply(`TIMEOUT ${OUTAGE_TEXTS.noQuorum}`);
 
 interface ReadsHost
   extends ReadRunnerHost,
-    Pick<Shared, 'events' | 'config' | 'settings' | 'clients'> {
+    Pick<Shared, 'events' | 'config' | 'settings' | 'clients' | 'services'> {
   readonly facts: Pick<NodeFacts, 'evictor'>;
   readonly proxy: ProxyClient;
-  readonly groups: { readonly policy: { isPlain(session: Session): boolean } };
   readonly access: {
     refuseLate(pending: PendingReply, args: Args): ErrorReply | null;
     restricts(pending: PendingReply): boolean;
@@ -81,8 +68,6 @@ export class Reads {
   /** Sessions whose reads lost their leader: they have had no effect yet, so they can still be served. */
   #parked: Parked[] = [];
   #wasStalled = false;
-  /** The slot map at the end of the last turn. */
-  #slots: SlotView | null = null;
   /** Reads that this node has taken as a follower. */
   onFollower = 0;
 
@@ -95,7 +80,6 @@ export class Reads {
       ),
     );
     host.events.turnEnded.add((replica) => {
-      if (replica.keyspace.slots !== this.#slots) this.#slotsChanged(replica);
       this.progressed();
       if (replica.servesReads) this.#resumeParked(replica);
       else this.#moveStalled(replica);
@@ -105,9 +89,6 @@ export class Reads {
       if (!replica.isLeader) this.#leaveTo(replica);
     });
     host.events.memberTick.add((replica) => this.#moveStalled(replica));
-    host.events.memberTick.add(({ keyspace }) => {
-      if (keyspace.crossGroup.ledger.hasLocks) this.progressed();
-    });
   }
 
   attach(replica: Replica): void {
@@ -199,28 +180,6 @@ export class Reads {
     this.#wasStalled = isStalled;
   }
 
-  #slotsChanged(replica: Replica): void {
-    this.#slots = replica.keyspace.slots;
-    const { policy } = this.#host.groups;
-    for (const session of this.#waiting) {
-      // In another group a read could overtake its session's writes that are not applied yet.
-      const mayLeave = policy.isPlain(session) && replica.applied >= session.lastWrite;
-      this.#followKeys(replica, session, (read) => mayLeave || read.isFollowerRead);
-    }
-  }
-
-  /** Routes a session's reads again if the keys of one have left: a plain client cannot follow MOVED. */
-  #followKeys(replica: Replica, session: Session, mayLeave: (read: PendingReply) => boolean): void {
-    const { slots } = replica.keyspace;
-    if (slots === null) return;
-    const reads = session.replies.movableReads();
-    const canBeSent =
-      session.transport.kind === 'proxy' || reads.every(({ sent }) => sent !== null);
-    const hasLeft = (read: PendingReply): boolean =>
-      mayLeave(read) && slotRefusal(this.#host.table, slots, read) !== null;
-    if (canBeSent && reads.some(hasLeft)) for (const read of reads) this.#move(replica, read);
-  }
-
   #leaveTo(replica: Replica, holdMs: number = this.#host.settings.raftElectionHold): void {
     this.park(holdMs);
     if (replica.leader !== NO_NODE) this.#moveParked(replica);
@@ -250,6 +209,11 @@ export class Reads {
     return this.#waiting.size + this.#parked.length;
   }
 
+  /** The sessions whose reads wait for a barrier or an entry. */
+  get sessions(): ReadonlySet<Session> {
+    return this.#waiting;
+  }
+
   wait(session: Session): void {
     if (session === this.#lastWaiting) return;
     this.#lastWaiting = session;
@@ -259,90 +223,40 @@ export class Reads {
   isReady(pending: PendingReply): boolean {
     const replica = this.#attached?.replica;
     if (replica === undefined || replica.applied < pending.index) return false;
-    if (pending.session.share.isSpent || !this.#isConfirmed(replica, pending)) return false;
-    return !replica.keyspace.crossGroup.ledger.hasLocks || !this.#awaitsLock(replica, pending);
+    if (pending.session.share.isSpent || !this.isConfirmed(replica, pending)) return false;
+    return this.#host.services.slotReads?.awaitsLock(replica, pending) !== true;
   }
 
-  #isConfirmed(replica: Replica, pending: PendingReply): boolean {
+  isConfirmed(replica: Replica, pending: PendingReply): boolean {
     if (pending.barrier === 0) return !replica.snapshots.isLoading;
     if (!pending.isFollowerRead) return replica.raft.readConfirmed >= pending.barrier;
     const { readIndexes, applied, snapshots } = replica;
     return readIndexes.allows(pending.barrier, applied) && !snapshots.isLoading;
   }
 
-  /** Only for the locks that it finds when its turn comes, since others may follow without a gap. */
-  #awaitsLock({ keyspace, clock, applied, isLeader }: Replica, pending: PendingReply): boolean {
-    const now = this.#world.clock.monotonic();
-    if (!pending.hasWaited) {
-      pending.hasWaited = true;
-      // Nothing changes under a lock on all slots, so a read that came first can still go first. If it
-      // waited, the transaction might change the placement rules by which it was routed.
-      const goesFirst =
-        isLeader &&
-        !pending.isFollowerRead &&
-        pending.slot >= 0 &&
-        lockOf(keyspace, pending)?.slots === 'all';
-      if (!goesFirst) pending.index = applied;
-      pending.arrivedAt = now;
-    }
-    const lock = lockOf(keyspace, pending, pending.index);
-    if (lock === undefined) return false;
-    // A read that will run all the same does not wait for a lock that is stuck.
-    const longest = lockWaitTime(this.#host.settings);
-    return isLockedOut(keyspace, pending)
-      ? now - pending.arrivedAt < Math.max(longest, pending.session.outageHold)
-      : clock.ageOf(lock.time) < longest;
-  }
-
   run(pending: PendingReply, asView = false): Reply {
     const { command } = pending;
     if (command.kind === 'local') return null;
-    const slots = this.#attached?.replica.keyspace.slots ?? null;
-    const moved = slots === null ? null : slotRefusal(this.#host.table, slots, pending);
-    if (moved !== null) return moved;
-    const keyspace = this.#attached?.replica.keyspace;
-    if (keyspace?.crossGroup.ledger.hasLocks === true && isLockedOut(keyspace, pending))
-      return SLOT_LOCKED;
-    const refusal = pending.isFollowerRead ? this.#recheck(pending, command) : null;
+    const { replica, runner } = this.#attached ?? fail('only a node with a dataset reads');
+    const { keyspace } = replica;
+    const { access, services } = this.#host;
+    const refusal =
+      services.slotReads?.refusal(keyspace, pending) ??
+      (pending.isFollowerRead ? this.#recheck(pending, command) : null);
     if (refusal !== null) return refusal;
-    if (command.usesIndex !== undefined)
-      pending.isRestricted = this.#host.access.restricts(pending);
-    return keyspace?.crossGroup.ledger.hasLocks === true
-      ? this.#runUnderLocks(keyspace, command, pending)
-      : this.#runner().run(command, pending, pending, asView);
-  }
-
-  #runUnderLocks(keyspace: Keyspace, command: DataCommand, pending: PendingReply): Reply {
-    const run = (): Reply => this.#runner().run(command, pending, pending);
-    const time = timeUnderLocks(keyspace, pending);
-    if (time === null) return run();
+    if (command.usesIndex !== undefined) pending.isRestricted = access.restricts(pending);
+    const time = services.slotReads?.heldTime(keyspace, pending) ?? null;
+    if (time === null) return runner.run(command, pending, pending, asView);
     pending.time = time;
-    return keyspace.at(time, run);
+    return keyspace.at(time, () => runner.run(command, pending, pending));
   }
 
-  #runner(): ReadRunner {
-    assert(this.#attached !== null, 'only a node with a dataset reads');
-    return this.#attached.runner;
-  }
-
-  /** Runs the waiting reads of these slots now. An entry appended after they arrived is committed. */
-  runWaiting(isWanted: (slot: number) => boolean): void {
-    if (this.#attached === null) return;
-    const { replica } = this.#attached;
-    const { slots } = replica.keyspace;
-    // Reads of all slots are not held meanwhile, so they may have arrived behind that entry.
-    const isDue = (read: PendingReply): boolean =>
-      slots?.servesAll === true &&
-      read.index <= replica.applied &&
-      this.#isConfirmed(replica, read);
-    for (const session of this.#waiting) {
-      for (const pending of session.replies.waitingReads()) {
-        if (slots !== null) findSlot(this.#host.table, slots, pending);
-        const isAffected = needsAllSlots(pending) ? isDue(pending) : isWanted(pending.slot);
-        if (pending.state !== REPLY_OF_READ || !isAffected) continue;
-        session.finish(pending, session.host.runRead(pending));
-      }
-    }
+  /** Runs some waiting reads now. The caller knows that an entry appended after them is committed. */
+  runWaiting(isWanted: (read: PendingReply) => boolean): void {
+    for (const session of this.#waiting)
+      for (const read of session.replies.waitingReads())
+        if (isWanted(read) && read.state === REPLY_OF_READ)
+          session.finish(read, session.host.runRead(read));
   }
 
   /**
@@ -366,9 +280,10 @@ export class Reads {
 
   /** Runs a read on what is applied here, whichever node leads. */
   runStale(command: DataCommand, request: unknown, session: Session, isRestricted: boolean): Reply {
-    const time = this.#attached?.replica.clock.read() ?? asUnixMs(0);
+    const { replica, runner } = this.#attached ?? fail('only a node with a dataset reads');
     const { db, user } = session;
-    return this.#runner().run(command, { request, session, db, user, time, isRestricted }, session);
+    const time = replica.clock.read();
+    return runner.run(command, { request, session, db, user, time, isRestricted }, session);
   }
 
   /** The turn's barrier is under way; the next read takes a new one. */
@@ -423,12 +338,13 @@ export class Reads {
     const parked = this.#parked;
     this.#parked = [];
     for (const { session } of parked) {
-      for (const pending of session.replies.movableReads()) this.#move(replica, pending);
+      for (const pending of session.replies.movableReads()) this.move(replica, pending);
       this.#goOn(session);
     }
   }
 
-  #move(replica: Replica, pending: PendingReply): void {
+  /** Sends a read that has not run to another node, or tells its client to. */
+  move(replica: Replica, pending: PendingReply): void {
     const { session, sent } = pending;
     pending.isFollowerRead = false;
     if (session.transport.kind === 'proxy') session.finish(pending, NOT_RUN_HERE);
@@ -446,9 +362,7 @@ export class Reads {
     const barrier = replica.raft.readIndex();
     replica.touch();
     for (const { session } of parked) {
-      const mayLeave =
-        session.transport.kind === 'proxy' || this.#host.groups.policy.isPlain(session);
-      this.#followKeys(replica, session, () => mayLeave);
+      this.#host.services.slotReads?.followKeys(replica, session);
       for (const pending of session.replies.movableReads()) {
         if (pending.barrier !== Number.POSITIVE_INFINITY) continue;
         pending.barrier = barrier;

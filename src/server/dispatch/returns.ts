@@ -1,7 +1,4 @@
 import { assert } from '../../base/assert.ts';
-import type { Logger } from '../../base/logger.ts';
-import type { CommandTable } from '../../commands/command-table.ts';
-import { slotOfKeys } from '../../commands/slots/slot-of.ts';
 import type { EntryHeader } from '../../replica/entry-header.ts';
 import { interruptedAt } from '../../replica/outcomes/interruption.ts';
 import { Args } from '../../resp/args.ts';
@@ -10,10 +7,6 @@ import { parseCommand } from '../../resp/command-parser.ts';
 import { ReplyWriter } from '../../resp/encoder.ts';
 import { EncodedReply, isError, type Reply } from '../../resp/reply.ts';
 import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
-import type { World } from '../../world/world.ts';
-import type { LockQueue } from '../groups/cross-group/lock-queue.ts';
-import type { ServerEvents } from '../node/events.ts';
-import type { Node } from '../node/node.ts';
 import type { Shared } from '../node/shared.ts';
 import { decoded } from '../session/decoded.ts';
 import type { PendingReply } from '../session/session.ts';
@@ -23,14 +16,10 @@ const RETRY_DELAY = 100;
 /** Beyond this elements are dropped: so many cannot be taken while there is no leader. */
 const MAX_RETURNS = 100_000;
 
-export interface ReturnsHost extends Pick<Shared, 'own'> {
-  readonly world: World;
-  readonly logger: Logger;
-  readonly node: Node;
-  readonly table: CommandTable;
-  readonly events: ServerEvents;
-  readonly groups: { readonly locks: Pick<LockQueue, 'admitRequeue'> };
-}
+type ReturnsHost = Pick<
+  Shared,
+  'world' | 'logger' | 'node' | 'table' | 'events' | 'own' | 'services'
+>;
 
 interface Return {
   readonly db: number;
@@ -107,12 +96,7 @@ export class Returns {
     const args = Args.of(words);
     const command = this.#host.table.resolveInternal(args);
     assert(!isError(command), 'a blocking command knows the one that undoes it');
-    // The group may have been sharded, or its placement rules changed, since the pop began to wait.
-    const currentSlot = (): number => {
-      const { slots } = replica.keyspace;
-      return slots === null ? NO_SLOT : slotOfKeys(command, args, slots, db);
-    };
-    this.#host.groups.locks.admitRequeue(replica, currentSlot, (slot) => {
+    const append = (slot: number): void => {
       const { raft, appender } = replica;
       if (slot === SEVERAL_SLOTS) return;
       if (!raft.acceptsProposals || raft.term !== term || session.remote?.isAbandoned !== true)
@@ -121,7 +105,10 @@ export class Returns {
       header.slot = slot;
       appender.own(args, header);
       replica.touch();
-    });
+    };
+    const { slots } = this.#host.services;
+    if (slots === undefined) append(NO_SLOT);
+    else slots.requeue(replica, { command, args, db }, append);
   }
 
   #next(key: string): void {

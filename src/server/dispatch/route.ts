@@ -26,3 +26,4 @@ export type Route =
   | Refusal;
 
 export const PROXY: Route = { kind: 'proxy' };
+export const STALE_READ: Route = { kind: 'stale-read' };

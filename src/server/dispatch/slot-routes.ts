@@ -172,7 +172,7 @@ const EMPTY_SERVER: ReadonlyMap<string, Reply> = new Map<string, Reply>([
 export function replyOfGuest(
   groups: Groups,
   session: Session,
-  { command, args }: Task,
+  { command, args }: Pick<Task, 'command' | 'args'>,
 ): Reply | undefined {
   const view = groups.shownView();
   if (view === null || command.kind === 'local') return undefined;

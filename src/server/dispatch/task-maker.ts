@@ -1,11 +1,8 @@
-import type { CommandTable } from '../../commands/command-table.ts';
 import { publish, spublish } from '../../commands/pubsub/publish.ts';
-import { slotOfCommand } from '../../commands/slots/slot-of.ts';
 import type { Args } from '../../resp/args.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
 import { type ErrorReply, isError } from '../../resp/reply.ts';
 import { NO_SLOT } from '../../slots/key-slot.ts';
-import type { Groups } from '../groups/groups.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
 import { BlockReceiver, type Internal, LoginReceiver } from '../session/internal.ts';
@@ -13,12 +10,10 @@ import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import { PendingReply, type Session } from '../session/session.ts';
 import type { Task } from './task.ts';
 
-interface TaskMakerHost extends Pick<Shared, 'node' | 'settings' | 'time'> {
+interface TaskMakerHost extends Pick<Shared, 'node' | 'settings' | 'time' | 'services'> {
   now(): number;
   readonly statistics: Pick<Shared['statistics'], 'observer'>;
-  readonly table: CommandTable;
   readonly pubsub: Pick<Exchange, 'usesLog'>;
-  readonly groups: Pick<Groups, 'noteKeys' | 'crossGroup'>;
   onBug(command: string, error: unknown): ErrorReply;
 }
 
@@ -66,19 +61,9 @@ export class TaskMaker {
   }
 
   #slotOf(session: Session, command: Task['command'], args: Args, db: number): number {
-    const { node, table, groups } = this.#host;
+    const { node, services } = this.#host;
     if (command.kind === 'local' || node.replica === null) return NO_SLOT;
-    const { slots } = node.replica.keyspace;
-    if (slots !== null)
-      return groups.crossGroup.slotFor(
-        session,
-        command,
-        args,
-        slotOfCommand(table, command, args, slots, db),
-      );
-    if (command.hasSeveralKeys === true || command.runsOthers === true)
-      groups.noteKeys(command, args, db);
-    return NO_SLOT;
+    return services.slots?.slotOf(node.replica, session, command, args, db) ?? NO_SLOT;
   }
 
   #noteMap(pending: PendingReply): void {

@@ -17,4 +17,6 @@ export interface Task {
   readonly isRead: boolean;
   /** In a sharded group: the slot of its keys. */
   readonly slot: number;
+  /** A follower has tried to answer it from its own dataset, and could not. */
+  readonly needsLeader?: true;
 }

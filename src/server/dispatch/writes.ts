@@ -1,8 +1,6 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { AS_USER } from '../../commands/acl/internal-users.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
-import { OUTCOME, PART_WRITE, type PartRequest } from '../../commands/cross-group/format.ts';
-import type { OutcomeRequest } from '../../commands/cross-group/outcome.ts';
 import { SPARING } from '../../commands/transactions/sparing.ts';
 import type { Settings } from '../../config/settings.ts';
 import { EntryHeader } from '../../replica/entry-header.ts';
@@ -12,7 +10,7 @@ import { NO_SPACE_FOR_ENTRY } from '../../replica/space/verdict.ts';
 import { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import { NO_SLOT } from '../../slots/key-slot.ts';
-import type { Groups } from '../groups/groups.ts';
+import type { Services } from '../node/services/services.ts';
 import type { Observer } from '../observe/observer.ts';
 import type { ScriptAdmission } from '../scripts/admission.ts';
 import { type Entry, isPlanned, type ScriptPlanner } from '../scripts/planner.ts';
@@ -24,7 +22,7 @@ export interface WritesHost {
   readonly table: CommandTable;
   readonly settings: Settings;
   readonly facts: GateFacts & { readonly sourceRefusal: ErrorReply | null };
-  readonly groups: Groups;
+  readonly services: Services;
   readonly access: { restricts(pending: PendingReply): boolean };
   readonly statistics: { readonly observer: Observer };
   now(): number;
@@ -76,10 +74,7 @@ export class Writes {
     }
     pending.state = REPLY_OF_WRITE;
     session.lastWrite = replica.propose(pending, args);
-    if (command.name === PART_WRITE)
-      this.#host.groups.locks.appended(replica, request as PartRequest);
-    else if (command.name === OUTCOME)
-      this.#host.groups.locks.appendedOutcome(replica, request as OutcomeRequest);
+    this.#host.services.slots?.appended(replica, command, request);
     return null;
   }
 

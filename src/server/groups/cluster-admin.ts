@@ -82,6 +82,9 @@ export class GroupAdmin implements ClusterAdmin {
       done(isValid ? OK : BAD_PAUSE);
     });
     host.events.started.add(() => this.#joinNext());
+    host.events.removed.add(() => {
+      if (this.#next !== null) this.#parts.store.leaveFor(this.#next);
+    });
   }
 
   /** Runs a subcommand of RAFT.SLOTS on this group's leader, whichever node that is or becomes. */
@@ -182,11 +185,6 @@ export class GroupAdmin implements ClusterAdmin {
   #leadsSlots({ isLeader }: Replica): boolean {
     const { view } = this.#parts.store;
     return isLeader && (view === null || isInUse(view.state, view.state.self));
-  }
-
-  /** This node has been removed from its group: notes for its next start where it is to go. */
-  left(): void {
-    if (this.#next !== null) this.#parts.store.leaveFor(this.#next);
   }
 
   #joinNext(): void {

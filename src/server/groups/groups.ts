@@ -1,14 +1,17 @@
+import type { Ownership } from '../../base/ownership.ts';
 import type { Command } from '../../commands/command.ts';
 import type { Deferred, LocalSession } from '../../commands/local.ts';
-import type { LocalGroups } from '../../commands/slots/local-groups.ts';
 import { awaitedSet } from '../../commands/slots/restored-set.ts';
 import { allKeysOf, commonSlot, slotOfCommand, slotOfKeys } from '../../commands/slots/slot-of.ts';
 import type { Args } from '../../resp/args.ts';
 import type { ErrorReply, Reply } from '../../resp/reply.ts';
 import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
-import type { Alarm } from '../../status/types.ts';
-import type { Session, SessionHost } from '../session/session.ts';
+import type { Alarm, ShardingStatus } from '../../status/types.ts';
+import type { ShardingService } from '../node/services/sharding.ts';
+import { GroupSetup } from '../owner/group-setup.ts';
+import type { Session } from '../session/session.ts';
+import { ruleAlarms, shardingStatus } from '../status/sharding-status.ts';
 import { Calls } from './calls/calls.ts';
 import { Channels } from './channels/channels.ts';
 import { Claims } from './claims.ts';
@@ -79,7 +82,7 @@ function policyFor(
 }
 
 /** This node's part in a cluster of several Raft groups. */
-export class Groups implements LocalGroups {
+export class Groups implements ShardingService {
   readonly #host: GroupsHost;
   readonly store: SlotStore;
   readonly calls: Calls;
@@ -101,7 +104,6 @@ export class Groups implements LocalGroups {
   readonly shardGroups: ShardGroups;
   readonly migrations: Migrations;
   readonly suggestions: Suggestions = new Suggestions();
-  readonly replyHook: SessionHost['replyHook'];
   readonly #channels: Channels;
   readonly #usesWatches = (): boolean => this.#channels.usesWatches;
   readonly #gossip: Gossip;
@@ -161,9 +163,6 @@ export class Groups implements LocalGroups {
     const shardGroups = new ShardGroups(host, { store, calls, founding, waits });
     this.shardGroups = shardGroups;
     this.migrations = new Migrations(host, { shardGroups, definitions, policy });
-    this.replyHook = (pending, reply) =>
-      (pending.isPatient && policy.resumes(pending, reply)) ||
-      (definitions.isComplete && definitions.delays(pending, reply));
     this.#watchKeys(host);
   }
 
@@ -192,7 +191,16 @@ export class Groups implements LocalGroups {
       ...this.#gossip.passwords.alarms,
       ...this.#gossip.histories.alarms,
       ...alarm('slots-locked', stuckLock(this.#host)),
+      ...ruleAlarms(this.#host, this.store),
     ];
+  }
+
+  status(): ShardingStatus | null {
+    return shardingStatus(this.#host, this);
+  }
+
+  setUp(owner: Ownership): GroupSetup {
+    return new GroupSetup({ ...this.#host, groups: this }, owner);
   }
 
   /** With `cluster-enabled`, an empty server shows itself, as `redis-cli --cluster` expects. */

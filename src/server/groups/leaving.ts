@@ -1,7 +1,6 @@
 import { asNodeId, type NodeId } from '../../base/ids.ts';
 import { isTransient } from '../../client/errors.ts';
 import { exclusion } from '../../commands/load/exclusions.ts';
-import type { Config } from '../../config/config.ts';
 import { dataMembers, witnessesOf } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
@@ -23,20 +22,6 @@ const BAD_ID = new ErrorReply(`ERR expected a node id, and optionally ${GIVE_UP_
 const LAST_MEMBER = new ErrorReply(
   'ERR this is the last member of a group with slots. Move them away first: balsa-admin cluster remove',
 );
-
-/**
- * Whether a removed node goes on as an empty server, as in Redis Cluster. Not if it would then found or join
- * a cluster by itself, or be open because its logins were only in the dataset.
- */
-export function mayRestartEmpty(
-  { settings, userLines }: Config,
-  access: { readonly isForAll: boolean },
-): boolean {
-  const { clusterEnabled, raftPeers, raftInit, requirepass, aclfile } = settings;
-  const keepsLogins =
-    access.isForAll || requirepass !== '' || aclfile !== '' || userLines.length > 0;
-  return clusterEnabled && raftPeers === '' && !raftInit && keepsLogins;
-}
 
 /** No key is in the dataset, or on its way to or from it. */
 export function isEmpty({ keyspace }: Replica): boolean {

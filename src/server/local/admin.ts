@@ -9,7 +9,14 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, NO_REPLY, OK, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
 import type { Reads } from '../dispatch/reads.ts';
-import { ALREADY_MEMBER, JOINING, LOADING, NO_CLUSTER, READER_CANNOT_LEAD } from '../errors.ts';
+import {
+  ALREADY_MEMBER,
+  JOINING,
+  LOADING,
+  missing,
+  NO_CLUSTER,
+  READER_CANNOT_LEAD,
+} from '../errors.ts';
 import { Bootstrap, type BootstrapHost } from '../node/bootstrap/bootstrap.ts';
 import { Members } from '../node/members.ts';
 import type { PeerDoor } from '../node/peer-door.ts';
@@ -37,7 +44,6 @@ interface AdminHost extends BootstrapHost {
   readonly peerDoor: PeerDoor;
   readonly reads: Reads;
   readonly status: { readonly leaderReturn: { successor(replica: Replica): NodeId } };
-  readonly witnesses: { readonly hosted: Pick<RaftAdmin, 'hostWitness' | 'unhostWitness'> };
 }
 
 /** RAFT.* administration on this node. */
@@ -109,11 +115,15 @@ export class Admin implements RaftAdmin {
     addresses: readonly HostPort[],
     done: (reply: Reply) => void,
   ): void {
-    this.#server.witnesses.hosted.hostWitness(clusterId, addresses, done);
+    (this.#server.services.witnesses ?? missing('sharding')).hostWitness(
+      clusterId,
+      addresses,
+      done,
+    );
   }
 
   unhostWitness(clusterId: string, done: (reply: Reply) => void): void {
-    this.#server.witnesses.hosted.unhostWitness(clusterId, done);
+    (this.#server.services.witnesses ?? missing('sharding')).unhostWitness(clusterId, done);
   }
 
   transferLeader(id: number, done: (reply: Reply) => void): void {

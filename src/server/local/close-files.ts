@@ -5,17 +5,9 @@ import type { Shared } from '../node/shared.ts';
 /** Milliseconds that a stopping server waits for its files to close. */
 const CLOSE_TIMEOUT = 3000;
 
-interface ClosingHost extends Shared {
-  readonly witnesses: { readonly hosted: { close(done: () => void): void } };
-}
-
 /** The last step of a shutdown. Everything acknowledged is already stored, so it may give up. */
-export function closeFiles(
-  host: ClosingHost,
-  archive: boolean,
-  done: (isClean: boolean) => void,
-): void {
-  const { world, logger, node, witnesses } = host;
+export function closeFiles(host: Shared, archive: boolean, done: (isClean: boolean) => void): void {
+  const { world, logger, node, services } = host;
   const timeout = world.timers.after(CLOSE_TIMEOUT, () => {
     logger.warning('Timed out waiting for the disk: exiting without closing the files');
     done(false);
@@ -26,12 +18,14 @@ export function closeFiles(
       archiveRedisData(host);
       node.archive();
     }
-    witnesses.hosted.close(() => {
+    const closed = (): void => {
       timeout.cancel();
       logger.warning('balsa is now ready to exit, bye bye...');
       // A removed node does not need its log again.
       done(error === null || archive);
-    });
+    };
+    if (services.witnesses === undefined) closed();
+    else services.witnesses.close(closed);
   });
 }
 

@@ -27,14 +27,13 @@ export interface InfoSource extends StatusSource {
   readonly admin: Admin;
   readonly reads: Reads;
   readonly saving: Saving;
-  readonly witnesses: StatusSource['witnesses'] & { readonly fields: Fields };
   readonly status: Status;
   readonly features: readonly { readonly info?: SectionFields }[];
 }
 
 /** Like RedisRaft, a single group calls itself standalone: a client with one address can use all keys. */
-export function modeOf({ groups }: InfoSource): 'standalone' | 'cluster' {
-  return groups.store.view === null ? 'standalone' : 'cluster';
+export function modeOf({ services }: InfoSource): 'standalone' | 'cluster' {
+  return services.sharding?.store.view ? 'cluster' : 'standalone';
 }
 
 export function server(source: InfoSource): Fields {
@@ -62,9 +61,10 @@ export function server(source: InfoSource): Fields {
   ];
 }
 
-function waitsInOtherGroups({ clients, groups }: InfoSource): Wait[] {
+function waitsInOtherGroups({ clients, services }: InfoSource): Wait[] {
+  const view = services.sharding?.store.view;
   return [...clients.engaged()].flatMap(({ session: { blockedOn } }) => {
-    if (blockedOn?.sent == null || groups.store.view?.serves(blockedOn.slot) !== false) return [];
+    if (blockedOn?.sent == null || view?.serves(blockedOn.slot) !== false) return [];
     const { command, db, sent, arrivedAt } = blockedOn;
     if (command.kind === 'local' || command.blocking === undefined) return [];
     const request = command.parse(decodeCommand(sent));
@@ -126,7 +126,7 @@ export function stats(source: InfoSource): Fields {
     ['pubsubshard_channels', pubsub.subscriptions.nameCount('shard')],
     ['latest_fork_usec', 0],
     ['total_forks', 0],
-    ['migrate_cached_sockets', source.groups.migrations.cachedSockets],
+    ['migrate_cached_sockets', source.services.sharding?.migrations.cachedSockets ?? 0],
     ['tracking_total_keys', tracked.keys],
     ['tracking_total_items', tracked.items],
     ['tracking_total_prefixes', tracked.prefixes],

@@ -1,3 +1,4 @@
+import { witnessFields } from '../witness/witnesses.ts';
 import { commandStats, latencyStats } from './info-commands.ts';
 import { memory } from './info-memory.ts';
 import { raftClients, raftGeneral, raftLog, raftStats, raftVersion } from './info-raft.ts';
@@ -47,7 +48,7 @@ const RAFT_SECTIONS: SectionFields = {
   raft_snapshot: raftSnapshot,
   raft_clients: raftClients,
   raft_stats: raftStats,
-  raft_witness: ({ witnesses }) => witnesses.fields,
+  raft_witness: witnessFields,
 };
 
 /** INFO's text for these section names; none: the default ones. */

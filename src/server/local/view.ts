@@ -15,6 +15,7 @@ import type {
   ShutdownMode,
 } from '../../commands/local.ts';
 import type { LocalObserver } from '../../commands/observer.ts';
+import type { LocalGroups } from '../../commands/slots/local-groups.ts';
 import { isSensitive } from '../../config/parameters.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
@@ -22,7 +23,6 @@ import { rewriteFile } from '../../world/rewrite-file.ts';
 import type { Access } from '../access/access.ts';
 import { CopyWaits } from '../dispatch/copies.ts';
 import { missing } from '../errors.ts';
-import type { Groups } from '../groups/groups.ts';
 import type { ServerEnd } from '../node/shared.ts';
 import { REDACTED } from '../observe/words.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
@@ -39,10 +39,32 @@ type Parameters = readonly (readonly [name: string, value: string])[];
 
 export interface ViewHost extends InfoSource {
   readonly access: LocalUsers & Pick<Access, 'logInLater' | 'denialCounts'>;
-  readonly groups: Groups;
   readonly demotion: { roleChecked(): void };
   readonly lifecycle: ServerEnd & { readonly shutdown: Shutdown };
 }
+
+/** Without sharding, CLUSTER still shows this group, but nothing can change its slots. */
+const ONE_GROUP: LocalGroups = {
+  isAwaited: false,
+  isReplaying: false,
+  moves: { list: () => [] },
+  shownView: () => null,
+  isUnreachable: () => false,
+  refuseShardChannels: () => null,
+  request: () => missing('sharding'),
+  get admin() {
+    return missing('sharding');
+  },
+  get discovery() {
+    return missing('sharding');
+  },
+  get shardGroups() {
+    return missing('sharding');
+  },
+  get migrations() {
+    return missing('sharding');
+  },
+};
 
 /** This node as the local commands see it. */
 export class LocalView implements LocalNode {
@@ -65,8 +87,8 @@ export class LocalView implements LocalNode {
     return false;
   }
 
-  get groups(): Groups {
-    return this.#server.groups;
+  get groups(): LocalGroups {
+    return this.#server.services.sharding ?? ONE_GROUP;
   }
 
   get cursors(): LocalNode['cursors'] {

@@ -36,6 +36,17 @@ export class ServerEvents {
   /** A snapshot has replaced the dataset. */
   readonly loaded: Hook = new Hook();
   readonly sessionClosed: Hook<Session> = new Hook();
+  /** This node was removed from its cluster, and is about to stop. */
+  readonly removed: Hook = new Hook();
   /** The server stops. Replies written now are still sent. */
   readonly closing: Hook = new Hook();
+
+  /** Returns the same events for listeners that are added later, but must be called at this place. */
+  reservePlace(): ServerEvents {
+    const place = new ServerEvents();
+    const theirs: Hook<unknown>[] = Object.values(place);
+    const ours: Hook<unknown>[] = Object.values(this);
+    for (const [i, hook] of ours.entries()) hook.add((value) => theirs[i]?.emit(value));
+    return place;
+  }
 }

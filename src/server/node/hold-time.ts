@@ -34,3 +34,8 @@ function reachesMajority({ raft, peers, self }: Replica): boolean {
 export function groupHoldTime({ raftElectionHold, raftElectionTimeout }: Settings): number {
   return raftElectionHold + ELECTION_GRACE * raftElectionTimeout;
 }
+
+/** Returns the milliseconds for which a call to another group may take, which may include elections there. */
+export function callTimeout({ raftElectionTimeout }: Settings): number {
+  return 10 * raftElectionTimeout;
+}

@@ -55,10 +55,6 @@ interface PeerDoorHost extends Shared {
   readonly admin: { readonly bootstrap: { readonly guard: FoundingGuard } };
   readonly copies: CopyGuard;
   readonly proxyLinks: { open(socket: Socket, from: NodeId): Upgraded };
-  readonly witnesses: {
-    nodeOf(clusterId: string): Node | undefined;
-    copyGuardOf(clusterId: string, id: number): CopyGuard | undefined;
-  };
   readonly status: { accept(socket: Socket, isForThisNode: boolean): Upgraded };
 }
 
@@ -85,8 +81,8 @@ export class PeerDoor {
   #challenge(session: Session, text: string): Reply {
     const hello = readHello(text);
     if (isError(hello)) return session.authenticated ? hello : NOAUTH;
-    const { witnesses, copies } = this.#server;
-    const guard = witnesses.copyGuardOf(hello.clusterId, hello.to) ?? copies;
+    const { services, copies } = this.#server;
+    const guard = services.witnesses?.copyGuardOf(hello.clusterId, hello.to) ?? copies;
     const finding = hello.inquiry && guard.answer(hello, hello.inquiry);
     if (finding) return finding;
     const node = this.#nodeFor(hello);
@@ -110,7 +106,7 @@ export class PeerDoor {
 
   /** The server's own node, or a witness that it hosts. */
   #nodeFor({ clusterId, to, isForHosted }: PeerHello): Node | undefined {
-    const hosted = this.#server.witnesses.nodeOf(clusterId);
+    const hosted = this.#server.services.witnesses?.nodeOf(clusterId);
     if (hosted?.member?.self === to) return hosted;
     return isForHosted === true ? undefined : this.#server.node;
   }

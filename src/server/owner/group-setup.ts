@@ -3,13 +3,20 @@ import type { Ownership } from '../../base/ownership.ts';
 import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { countSlots, type SlotRange, without } from '../../slots/ranges.ts';
-import { awaitsWitness } from '../groups/cluster-admin.ts';
-import type { Groups } from '../groups/groups.ts';
+import { awaitsWitness, type GroupAdmin } from '../groups/cluster-admin.ts';
+import type { Definitions } from '../groups/definitions/definitions.ts';
+import type { Discovery } from '../groups/discovery/discovery.ts';
 import type { Done } from '../groups/host.ts';
+import type { SlotStore } from '../groups/slot-store.ts';
 import type { Shared } from '../node/shared.ts';
 
-export interface GroupSetupHost extends Shared {
-  readonly groups: Groups;
+interface GroupSetupHost extends Pick<Shared, 'node' | 'logger' | 'settings' | 'touch'> {
+  readonly groups: Readonly<{
+    store: SlotStore;
+    definitions: Definitions;
+    admin: GroupAdmin;
+    discovery: Discovery;
+  }>;
 }
 
 /**

@@ -6,20 +6,21 @@ import type { NameAndValue } from '../../config/config.ts';
 import { PARAMETERS } from '../../config/parameters.ts';
 import { hasJoined } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { otherGroups } from '../../slots/state.ts';
 import {
   NO_ROLE,
   type NodeRole,
   type OwnerOrder,
   type OwnerReport,
 } from '../../world/service/owner.ts';
-import { otherGroups } from '../groups/definitions/definitions.ts';
+import type { ShardingService } from '../node/services/sharding.ts';
+import type { Shared } from '../node/shared.ts';
 import { replicasOf } from '../status/role-status.ts';
 import { accessOf } from './access.ts';
-import { GroupSetup, type GroupSetupHost } from './group-setup.ts';
 
 /** Starts the reports, and returns what takes the owner's orders. Null: this node has no owner. */
 export function reportToOwner(
-  host: GroupSetupHost,
+  host: Shared,
   report: (message: OwnerReport) => void,
 ): OwnedNode | null {
   const { owner } = host.config;
@@ -28,21 +29,21 @@ export function reportToOwner(
 
 /** Follows the orders of the program that has called `start()`, and tells it of each change of role. */
 class OwnedNode {
-  readonly #host: GroupSetupHost;
+  readonly #host: Shared;
   readonly #owner: Ownership;
   readonly #report: (message: OwnerReport) => void;
-  readonly #groups: GroupSetup | null;
+  readonly #groups: ReturnType<ShardingService['setUp']> | null;
   /** The parameters of this launch that are not defaults. */
   readonly #chosen: ReadonlyMap<string, string>;
   #phase: 'starting' | 'linking' | 'configuring' | 'prepared' = 'starting';
   #told: NodeRole = NO_ROLE;
 
-  constructor(host: GroupSetupHost, owner: Ownership, report: (message: OwnerReport) => void) {
+  constructor(host: Shared, owner: Ownership, report: (message: OwnerReport) => void) {
     const { config, events } = host;
     this.#host = host;
     this.#owner = owner;
     this.#report = report;
-    this.#groups = owner.groups.length > 1 ? new GroupSetup(host, owner) : null;
+    this.#groups = owner.groups.length > 1 ? (host.services.sharding?.setUp(owner) ?? null) : null;
     this.#chosen = new Map(
       config.get(PARAMETERS.map(({ name }) => name).filter((name) => config.isChosen(name))),
     );

@@ -65,13 +65,17 @@ export interface SlotRouting {
   timeoutOf(command: ProxiedCommand): ErrorReply | null;
 }
 
+/** How the proxy reaches other groups. Without it, every command goes to this group's leader. */
+export interface GroupRouting {
+  readonly policy: SlotRouting;
+  /** The links to the leaders of other groups. */
+  readonly links: { flush(): void; close(): void };
+  /** `take` returns whether the first commands of a pipeline have joined a batch across groups. */
+  readonly batches: { take(queue: ClientQueue): boolean; flush(): void };
+}
+
 export interface ProxyClientHost extends MemberLinkHost, OverduePopsHost {
   touch(): void;
-  readonly groups: {
-    readonly policy: SlotRouting;
-    readonly links: { flush(): void; close(): void };
-    readonly crossGroup: { readonly batches: { take(queue: ClientQueue): boolean; flush(): void } };
-  };
   readonly dispatcher: {
     /** This node leads: runs a command that no other node has run, in its place. */
     runHere(pending: PendingReply, body: Buffer): void;
@@ -98,6 +102,7 @@ export class ProxyClient implements LinkEvents {
   readonly #observation: ProxyObservation;
   readonly member: MemberLink;
   readonly fates: Fates;
+  routing: GroupRouting | undefined;
   readonly #overdue: OverduePops;
   /** The queues in which a command waits to be sent. */
   readonly #backlog: Set<ClientQueue> = new Set();
@@ -185,11 +190,10 @@ export class ProxyClient implements LinkEvents {
 
   /** The turn ends: sends what has been gathered. */
   flush(): void {
-    const { links, crossGroup } = this.#host.groups;
     while (this.#gathering.length > 0) this.advance(this.#gathering.shift() as ClientQueue);
-    crossGroup.batches.flush();
+    this.routing?.batches.flush();
     this.member.connections.flush();
-    links.flush();
+    this.routing?.links.flush();
   }
 
   advanceAll(): void {
@@ -202,7 +206,7 @@ export class ProxyClient implements LinkEvents {
       const next = this.#next(command);
       if (next === null) return;
       if (queue.sent === 0 && command.isBySlot && !session.hasGivenUp) {
-        queue.usesBatches = waiting.length > 1 && this.#host.groups.crossGroup.batches.take(queue);
+        queue.usesBatches = waiting.length > 1 && this.routing?.batches.take(queue) === true;
         if (queue.usesBatches) return;
       }
       this.#takeOut(command);
@@ -224,10 +228,11 @@ export class ProxyClient implements LinkEvents {
 
   #routeOf(command: ProxiedCommand): Next | null {
     const { queue, pending, body, wasRefused } = command;
-    const { groups, node } = this.#host;
+    const { node } = this.#host;
+    const policy = this.routing?.policy;
     if (queue.isBackingOff || this.#isClosed) return null;
     if (queue.session.hasGivenUp) return queue.sent === 0 ? NOT_SENT : null;
-    command.isBySlot ||= groups.policy.wants(pending, body, wasRefused);
+    command.isBySlot ||= policy?.wants(pending, body, wasRefused) === true;
     if (
       !command.isBySlot &&
       node.replica?.servesReads === true &&
@@ -236,7 +241,7 @@ export class ProxyClient implements LinkEvents {
       return queue.sent === 0 ? 'here' : null;
     queue.hasRunHere &&= pending.session.replies.runsBefore(pending);
     if (queue.hasRunHere) return null;
-    const next = command.isBySlot ? groups.policy.destinationOf(command) : this.member;
+    const next = command.isBySlot && policy ? policy.destinationOf(command) : this.member;
     if (next instanceof ErrorReply && outageIn(next, false) && mayWaitOn(command, this.#host.now()))
       return null;
     if (next === null || next instanceof ErrorReply) return queue.sent === 0 ? next : null;
@@ -439,7 +444,7 @@ export class ProxyClient implements LinkEvents {
       command !== undefined && queue.sent === 0;
       command = waiting[0]
     ) {
-      const error = this.#isClosed ? NOT_SENT : timeoutOf(this.#host, this.member, command);
+      const error = this.#isClosed ? NOT_SENT : timeoutOf(this.#host, this, command);
       if (error === null) return;
       this.#takeOut(command);
       this.#refuse(command, error);
@@ -478,7 +483,7 @@ export class ProxyClient implements LinkEvents {
     this.#isClosed = true;
     this.member.connections.close();
     this.member.inDoubt.close();
-    this.#host.groups.links.close();
+    this.routing?.links.close();
     for (const queue of this.#backlog) this.#expire(queue);
   }
 }

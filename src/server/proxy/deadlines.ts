@@ -5,8 +5,11 @@ import { NOT_SENT } from '../errors.ts';
 import type { ProxiedCommand } from './client-queue.ts';
 import type { MemberLink, MemberLinkHost } from './member-link.ts';
 
-interface DeadlinesHost extends MemberLinkHost {
-  readonly groups: { readonly policy: { timeoutOf(command: ProxiedCommand): ErrorReply | null } };
+interface Routes {
+  readonly member: MemberLink;
+  readonly routing:
+    | { readonly policy: { timeoutOf(command: ProxiedCommand): ErrorReply | null } }
+    | undefined;
 }
 
 /** Whether the command's client waits out outages, and its time is not over. */
@@ -16,14 +19,14 @@ export function mayWaitOn({ pending, waitsSince }: ProxiedCommand, now: number):
 
 /** Returns the command's error once it has waited long enough, and until then null. */
 export function timeoutOf(
-  host: DeadlinesHost,
-  member: MemberLink,
+  host: MemberLinkHost,
+  { member, routing }: Routes,
   command: ProxiedCommand,
 ): ErrorReply | null {
-  const { groups, node, settings } = host;
+  const { node, settings } = host;
   const { waitsSince, pending, refusedAt } = command;
   // The policy also asks the other groups for a better route meanwhile.
-  const bySlot = command.isBySlot ? groups.policy.timeoutOf(command) : null;
+  const bySlot = command.isBySlot ? (routing?.policy.timeoutOf(command) ?? null) : null;
   if (mayWaitOn(command, host.now())) return null;
   if (command.isBySlot) return bySlot;
   // Catching up with a leader is no election, so `raft.election-hold` does not limit it.

@@ -1,9 +1,8 @@
 import { type LogIndex, NO_INDEX, type NodeId } from '../../base/ids.ts';
-import { keysOfCommand } from '../../commands/slots/keys-of.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Socket } from '../../world/world.ts';
 import type { ServerEvents } from '../node/events.ts';
-import { decodeCommand } from '../observe/carried.ts';
+import type { PendingReply } from '../session/session.ts';
 import { ProxyServer, type ProxyServerHost } from './server.ts';
 
 /** Milliseconds between telling the other nodes this node's clock. */
@@ -63,16 +62,9 @@ export class ProxyLinks {
     this.#latest.delete(from);
   }
 
-  /** The slots to which popped elements may have to go back, by the present slot map. */
-  get withheldSlots(): number[] {
-    const slots = this.#host.node.replica?.keyspace.slots ?? null;
-    if (slots === null) return [];
-    return [...this.#links.keys()]
-      .flatMap(({ liveness }) => liveness.withheldPops)
-      .flatMap(({ command, sent, db }) =>
-        sent === null ? [] : keysOfCommand(command, decodeCommand(sent), db),
-      )
-      .map(({ db, key }) => slots.slotOf(db, key));
+  /** The blocking commands whose popped elements are not sent yet, and may have to be put back. */
+  get withheldPops(): PendingReply[] {
+    return [...this.#links.keys()].flatMap(({ liveness }) => liveness.withheldPops);
   }
 
   /** Sends the replies of this turn. */

@@ -24,6 +24,7 @@ import type { Access } from '../access/access.ts';
 import type { ServerEvents } from '../node/events.ts';
 import type { Node } from '../node/node.ts';
 import { redirect } from '../node/redirect.ts';
+import type { Services } from '../node/services/services.ts';
 import type { Execution } from '../observe/execution.ts';
 import type { Clients } from '../session/clients.ts';
 import { nodeProxies } from '../session/mode.ts';
@@ -51,7 +52,7 @@ interface ExchangeHost {
   readonly statistics: { readonly observer: { readonly execution: Execution } };
   readonly clients: Clients;
   readonly access: Pick<Access, 'rights'>;
-  readonly groups: { readonly links: { hasOrigin(origin: number): boolean } };
+  readonly services: Services;
   readonly events: ServerEvents;
 }
 
@@ -112,7 +113,7 @@ export class Exchange implements PubSubEvents {
       now: () => server.now(),
       execution: () => server.statistics.observer.execution,
       termAt: (index) => server.node.replica?.raft.termAt(asLogIndex(index)),
-      isOwnOrigin: (origin) => server.groups.links.hasOrigin(origin),
+      isOwnOrigin: (origin) => server.services.sharding?.links.hasOrigin(origin) === true,
       placementRules: () => server.node.replica?.keyspace.slots?.rules ?? null,
       observe: (isWanted) => {
         this.observers.set(this.tracking, isWanted);

@@ -33,8 +33,9 @@ export interface HostOf<Session, PendingReply> {
   readonly pubsub: { forget(session: Session): void; readonly tracking: { sendDeferred(): void } };
   /** Answers a command that has changed users. */
   readonly access: { acknowledge(pending: PendingReply, reply: Reply): void };
-  /** Sees the reply of each applied entry first. True: it answers the command itself, later. */
-  readonly replyHook: ((pending: PendingReply, reply: Reply) => boolean) | null;
+  readonly services: {
+    readonly slots?: { takesReply(pending: PendingReply, reply: Reply): boolean };
+  };
   /** No password is required. */
   readonly isOpen: boolean;
 }

@@ -399,7 +399,7 @@ export class PendingReply implements Proposal {
   }
 
   applied(reply: Reply): void {
-    if (this.session.host.replyHook?.(this, reply) === true) return;
+    if (this.session.host.services.slots?.takesReply(this, reply) === true) return;
     if (this.command.kind === 'local') reply = this.session.host.runForced(this);
     const changesUsers =
       this.command.kind !== 'local' && this.command.changesUsersFor !== undefined;

@@ -1,4 +1,4 @@
-import { assert } from '../../base/assert.ts';
+import { assert, fail } from '../../base/assert.ts';
 import { asNodeId } from '../../base/ids.ts';
 import {
   checkPeerValue,
@@ -9,10 +9,11 @@ import {
 import { outcomeOf } from '../../client/errors.ts';
 import { fanOut } from '../../client/fan-out.ts';
 import type { GroupClient } from '../../client/group-client.ts';
+import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { otherGroups } from '../../slots/state.ts';
 import { textIn } from '../groups/calls/own-commands.ts';
-import { otherGroups } from '../groups/definitions/definitions.ts';
-import type { Groups } from '../groups/groups.ts';
+import { callTimeout } from '../node/hold-time.ts';
 import type { Shared } from '../node/shared.ts';
 import { SILENT, UNREACHABLE, WITNESS } from '../status/peer-questions.ts';
 import type { Answer } from '../status/questions.ts';
@@ -29,7 +30,6 @@ export const OLDER_RELEASE_TEXT = 'older release';
 const TOO_OLD = `it runs an ${OLDER_RELEASE_TEXT}. Upgrade all nodes`;
 
 export interface AllNodesHost extends Shared {
-  readonly groups: Groups;
   readonly status: Status;
 }
 
@@ -75,18 +75,20 @@ export class AllNodes {
     host.status.answerers.set(KIND, ({ parameters }, done) =>
       this.#answer(parameters.request ?? '', done),
     );
-    host.groups.requests.add('NODES', 'group', 3, (args, done) => {
-      const only = Number(args.string(1));
-      const request = Buffer.from(args.string(2), 'latin1').toString('utf8');
-      const ids = host.status.peers.members.filter((id) => only === 0 || id === only);
-      this.#askMembers(ids, request, (answers) =>
-        done(answers instanceof ErrorReply ? answers : Buffer.from(JSON.stringify(answers))),
-      );
-    });
     host.events.tick.add(() => {
       if (this.#clients.size > 0) this.#closeAllBut(this.otherGroups);
     });
     host.events.closing.add(() => this.#closeAllBut([]));
+  }
+
+  /** RAFT.SLOTS NODES: a node of another group asks one member of this group, or with id 0 all. */
+  askForOtherGroup(args: Args, done: (reply: Reply) => void): void {
+    const only = Number(args.string(1));
+    const request = Buffer.from(args.string(2), 'latin1').toString('utf8');
+    const ids = this.#host.status.peers.members.filter((id) => only === 0 || id === only);
+    this.#askMembers(ids, request, (answers) =>
+      done(answers instanceof ErrorReply ? answers : Buffer.from(JSON.stringify(answers))),
+    );
   }
 
   serve<Body>(kind: string, server: RequestServer<Body>): void {
@@ -122,16 +124,16 @@ export class AllNodes {
 
   /** Those that share users with this one. */
   get otherGroups(): string[] {
-    const { view, isApart } = this.#host.groups.store;
-    return view === null || isApart ? [] : otherGroups(view.state).map(({ id }) => id);
+    const store = this.#host.services.sharding?.store;
+    return !store?.view || store.isApart ? [] : otherGroups(store.view.state).map(({ id }) => id);
   }
 
   /** Whether this is a lone server. A node that is starting or joining does not know its peers yet. */
   get isAlone(): boolean {
-    const { node, status, groups } = this.#host;
+    const { node, status, services } = this.#host;
     if (node.member === null) return node.state === 'uninitialized';
-    const { view, isAwaited, hasCaughtUp } = groups.store;
-    if (isAwaited || (view !== null && !hasCaughtUp)) return false;
+    const { sharding } = services;
+    if (sharding?.isAwaited || (sharding?.store.view && !sharding.store.hasCaughtUp)) return false;
     return status.peers.members.length === 1 && this.otherGroups.length === 0;
   }
 
@@ -140,9 +142,9 @@ export class AllNodes {
    * takes a member for down until it has tried to connect.
    */
   get isStarting(): boolean {
-    const { node, groups } = this.#host;
+    const { node, services } = this.#host;
     this.#hasStarted ||=
-      groups.store.hasCaughtUp &&
+      services.sharding?.store.hasCaughtUp !== false &&
       [...(node.member?.peers.all() ?? [])].every((link) => link.connects + link.connectErrors > 0);
     return !this.#hasStarted;
   }
@@ -180,12 +182,12 @@ export class AllNodes {
   }
 
   #askMembers(ids: readonly number[], request: string, done: (answers: Gathered) => void): void {
-    const { status, groups, node } = this.#host;
+    const { status, settings, node } = this.#host;
     const question = { kind: KIND, parameters: { request }, user: '', from: '' };
     const ask = (id: number, answer: (answer: Answer) => void): void => {
       const isOptional = node.member?.space.isLeftBehind(asNodeId(id)) && skipsSilent(request);
       // Less than another group waits for this node's answer.
-      status.peers.ask(id, question, isOptional ? SLOW_NODE_MS : groups.calls.timeout / 4, answer);
+      status.peers.ask(id, question, isOptional ? SLOW_NODE_MS : callTimeout(settings) / 4, answer);
     };
     fanOut(ids, ask, (answers) => {
       done(gathered(answers, request));
@@ -195,11 +197,12 @@ export class AllNodes {
 
   /** `only`: the id of one member, or 0 for all. */
   #askGroup(group: string, only: number, request: string, done: (answers: Gathered) => void): void {
-    const { calls } = this.#host.groups;
+    const { services, settings } = this.#host;
+    const { calls } = services.sharding ?? fail('only a sharded cluster has other groups');
     const client = this.#clients.get(group) ?? calls.client(group);
     this.#clients.set(group, client);
     const words = ['RAFT.SLOTS', 'NODES', group, `${only}`, Buffer.from(request, 'utf8')];
-    client.call(words, { timeout: calls.timeout, isIdempotent: true }, (reply) => {
+    client.call(words, { timeout: callTimeout(settings), isIdempotent: true }, (reply) => {
       const isSilent = isError(reply) && outcomeOf(reply) === 'unknown';
       done(isSilent && skipsSilent(request) ? [] : answersIn(group, only, reply));
     });

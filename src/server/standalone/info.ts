@@ -57,7 +57,7 @@ function allDatabases(source: InfoSource): DatabaseStatus[] {
   const sums = new Map<number, DatabaseStatus>();
   for (const { index, keys, expiring } of [
     ...databasesStatus(source),
-    ...source.groups.changes.databases,
+    ...(source.services.sharding?.changes.databases ?? []),
   ]) {
     const sum = sums.get(index) ?? { keys: 0, expiring: 0 };
     sums.set(index, { index, keys: sum.keys + keys, expiring: sum.expiring + expiring });

@@ -49,11 +49,12 @@ export class Admission {
   }
 
   *#transients({ keyspace, isLeader }: Replica): Iterable<readonly [Transient, string]> {
-    const { facts, groups } = this.#source;
+    const { facts, services } = this.#source;
+    const groups = services.sharding;
     const scripts = facts.scriptPolicy.refusal(true);
     if (scripts !== null) yield ['scripts', scripts.text];
     const { slots } = keyspace;
-    if (slots === null) return;
+    if (slots === null || groups === undefined) return;
     if (groups.definitions.keepsOut(keyspace, slots)) yield ['users', ''];
     if (!isLeader) return;
     const { departure } = slots.state;

@@ -159,8 +159,8 @@ export function forkAlarms({ node }: StatusSource): Alarm[] {
 }
 
 /** Hosted witnesses count too: they are on this node's disk. */
-function storageStatus({ node, witnesses }: StatusSource): StorageStatus {
-  const nodes = [node, ...witnesses.hosted.all().map((witness) => witness.node)];
+function storageStatus({ node, services }: StatusSource): StorageStatus {
+  const nodes = [node, ...(services.witnesses?.all() ?? []).map((witness) => witness.node)];
   const all = nodes.flatMap((one) => one?.member?.storage ?? []);
   return {
     state: all.find(({ state }) => state !== 'ok')?.state ?? 'ok',

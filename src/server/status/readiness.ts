@@ -35,13 +35,13 @@ export class Readiness {
   }
 
   read(): ServingStatus {
-    const { node, lifecycle, groups, copies, settings, staleness } = this.#source;
+    const { node, lifecycle, services, copies, settings, staleness } = this.#source;
     const is = (test: (member: Replica) => boolean): boolean =>
       node.member !== null && test(node.member);
     return {
       isStopping: lifecycle.isStopping,
       hasLostEntries: is(({ raft }) => Boolean(raft.floor)),
-      isQuarantined: groups.quarantine.refusal !== null,
+      isQuarantined: Boolean(services.sharding?.quarantine.refusal),
       isCopy: copies.refusal !== null,
       isLedByWitness: is(({ raft, leader }) => raft.leader !== NO_NODE && leader === NO_NODE),
       isLeftBehind: is(({ space, self }) => space.isLeftBehind(self) && isShort(space.own.state)),
@@ -51,7 +51,7 @@ export class Readiness {
       ...(settings.raftReader && {
         isFreshReader: is((member) => staleness.provenIndex(member) !== null),
       }),
-      knowsNoSlots: groups.store.view?.state.ranges.length === 0,
+      knowsNoSlots: services.sharding?.store.view?.state.ranges.length === 0,
       keepsUp: is(({ now }) => now - this.#keptUpAt <= MAX_BEHIND_MS),
       knowsCommit: is(knowsCommit),
     };

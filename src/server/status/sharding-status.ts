@@ -1,20 +1,32 @@
-import type { MoveFacts } from '../../commands/slots/local-groups.ts';
-import { countSlots } from '../../slots/ranges.ts';
+import type { LocalGroups, MoveFacts } from '../../commands/slots/local-groups.ts';
+import { countSlots, formatRanges } from '../../slots/ranges.ts';
 import { scopeText } from '../../slots/rule-changes.ts';
 import { served } from '../../slots/state.ts';
 import { zoneText } from '../../status/leader-zone.ts';
 import type { Alarm, MoveStatus, ShardingStatus } from '../../status/types.ts';
+import type { Core } from '../feature.ts';
+import type { Coordinator } from '../groups/cross-group/coordinator.ts';
+import type { LockQueue } from '../groups/cross-group/lock-queue.ts';
 import { crossGroupStatus } from '../groups/cross-group/status.ts';
-import type { StatusSource } from './source.ts';
+import type { Moves } from '../groups/moves/moves.ts';
+import type { SlotStore } from '../groups/slot-store.ts';
 
 /** Of those that wait, so many are listed. */
 const MAX_LISTED_MOVES = 20;
+const MAX_SLOTS_TEXT = 200;
+
+interface GroupParts extends Pick<LocalGroups, 'isUnreachable'> {
+  readonly store: SlotStore;
+  readonly moves: Moves;
+  readonly crossGroup: Coordinator;
+  readonly locks: LockQueue;
+}
 
 export const isOpenMove = ({ state }: MoveFacts): boolean =>
   state === 'waiting' || state === 'copying';
 
 /** Null: the cluster is one group with all slots. */
-export function shardingStatus({ groups, node }: StatusSource): ShardingStatus | null {
+export function shardingStatus({ node }: Core, groups: GroupParts): ShardingStatus | null {
   const state = groups.store.view?.state;
   if (state === undefined) return null;
   const active = state.groups.filter(({ status }) => status === 'active');
@@ -47,8 +59,8 @@ export function shardingStatus({ groups, node }: StatusSource): ShardingStatus |
 }
 
 /** On a leader: the rules whose keys this group serves, although they are homed in another zone. */
-export function ruleAlarms({ groups, node, settings }: StatusSource): Alarm[] {
-  const view = node.replica?.isLeader === true ? groups.store.lastView : null;
+export function ruleAlarms({ node, settings }: Core, store: SlotStore): Alarm[] {
+  const view = node.replica?.isLeader === true ? store.lastView : null;
   return (view?.state.placement?.rules ?? []).flatMap((rule): Alarm[] => {
     const { zone, slot } = rule;
     if (zone === undefined || zone === settings.raftLeaderZone || !view?.serves(slot)) return [];
@@ -56,5 +68,24 @@ export function ruleAlarms({ groups, node, settings }: StatusSource): Alarm[] {
       `serves ${scopeText(rule)}, which is homed in zone ${zoneText(zone)}. Give a group that ` +
       'raft.leader-zone if none has it, and run balsa-admin cluster balance';
     return [{ code: 'rule-away', text }];
+  });
+}
+
+/** Adds each move to the timeline when it has ended. */
+export function recordMoves({ events, node, status }: Core, moves: Moves): void {
+  const ended = new WeakSet<MoveFacts>();
+  events.tick.add(() => {
+    if (!node.member?.keyspace.slots) return;
+    for (const move of moves.list().toReversed()) {
+      if (isOpenMove(move) || ended.has(move)) continue;
+      ended.add(move);
+      const { slots, target, state, message, movedSlots, movedKeys } = move;
+      const what = `slots ${formatRanges(slots).slice(0, MAX_SLOTS_TEXT)} to group ${target.slice(0, 8)}`;
+      if (state === 'success') status.timeline.add('slots', `Moved ${what}: ${movedKeys} keys`);
+      else {
+        const details = { isWarning: true, cause: message };
+        status.timeline.add('slots', `Stopped moving ${what} after ${movedSlots}`, details);
+      }
+    }
   });
 }

@@ -3,7 +3,6 @@ import type { Access } from '../access/access.ts';
 import type { NodeFacts } from '../dispatch/facts.ts';
 import type { Pause } from '../dispatch/pause.ts';
 import type { WaitingList } from '../dispatch/waiting.ts';
-import type { Groups } from '../groups/groups.ts';
 import type { FoundingGuard } from '../node/bootstrap/founding-guard.ts';
 import type { CopyGuard } from '../node/copies/copy-guard.ts';
 import type { Shared } from '../node/shared.ts';
@@ -21,10 +20,6 @@ export interface StatusSource extends Shared {
   };
   readonly copies: CopyGuard;
   readonly staleness: StalenessBound;
-  readonly groups: Groups;
-  readonly witnesses: {
-    readonly hosted: { all(): readonly { node: Shared['node'] | undefined }[] };
-  };
   readonly waiting: WaitingList;
   readonly facts: NodeFacts;
   readonly proxy: ProxyClient;

@@ -5,7 +5,6 @@ import { FrameReader } from '../../replica/links/frame.ts';
 import { whyNotReady } from '../../status/readiness.ts';
 import type { Counters, GroupReports, NodeStatus } from '../../status/types.ts';
 import type { Socket } from '../../world/world.ts';
-import type { Done } from '../groups/host.ts';
 import { REDACTED } from '../observe/words.ts';
 import type { Upgraded } from '../session/connection.ts';
 import { Admission } from './admission.ts';
@@ -32,7 +31,6 @@ import {
   proxyStatus,
   serverStatus,
 } from './server-status.ts';
-import { ruleAlarms, shardingStatus } from './sharding-status.ts';
 import type { StatusSource } from './source.ts';
 import { Timeline } from './timeline.ts';
 import { WitnessZones } from './witness-zones.ts';
@@ -75,20 +73,11 @@ export class Status {
       [ZONE_QUESTION.kind, tells(() => source.settings.availabilityZone)],
       ['commit', tells(() => source.node.member?.raft.commit ?? 0)],
     ]);
-    const relay = (kind: string, parameters: Question['parameters'], done: Done): void =>
-      this.answer({ kind, parameters, user: '', from: '' }, (answer) =>
-        done(Buffer.from(JSON.stringify(answer), 'utf8')),
-      );
-    const { requests } = source.groups;
-    requests.add('REPORTS', 'group', 1, (_args, done) => relay('group', {}, done));
-    requests.add('SERIES', 'group', 4, (args, done) => {
-      const parameters = { interval: args.string(1), from: args.string(2), to: args.string(3) };
-      relay('group-stats', parameters, done);
-    });
   }
 
   read(): NodeStatus {
     const source = this.#source;
+    const { sharding } = source.services;
     const [raft, log, serving] = [raftStatus(source), logStatus(source), this.readiness.read()];
     return {
       time: source.world.clock.wall(),
@@ -101,17 +90,16 @@ export class Status {
       counters: this.counters(),
       proxy: proxyStatus(source),
       databases: databasesStatus(source),
-      sharding: shardingStatus(source),
+      sharding: sharding?.status() ?? null,
       replication: followedOf(source),
       feed: feedOf(source),
       notReady: whyNotReady({ raft, log, serving })?.reason ?? null,
       alarms: [
         ...source.admin.bootstrap.guard.alarms,
-        ...source.groups.alarms,
+        ...(sharding?.alarms ?? []),
         ...forkAlarms(source),
         ...source.copies.alarms,
         ...this.leaderReturn.alarms,
-        ...ruleAlarms(source),
       ],
       serving,
       admission: this.#admission.read(),

@@ -2,14 +2,11 @@ import { addressText } from '../../base/address.ts';
 import { NO_NODE, type NodeId } from '../../base/ids.ts';
 import { findMember, type Member } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { formatRanges } from '../../slots/ranges.ts';
 import type { ClusterEvent } from '../../status/types.ts';
-import { isOpenMove } from './sharding-status.ts';
 import type { StatusSource } from './source.ts';
 
 /** Of each kind, so that frequent events do not push out rare ones. */
 const MAX_EVENTS = 100;
-const MAX_SLOTS_TEXT = 200;
 
 type Details = Partial<Pick<ClusterEvent, 'isWarning' | 'cause' | 'author'>>;
 
@@ -29,7 +26,6 @@ export class Timeline {
   /** Entries up to here were in the log at the start, and are no news when they are applied. */
   #replayEnd = 0;
   readonly #isLinked: Map<NodeId, boolean> = new Map();
-  readonly #endedMoves: WeakSet<object> = new WeakSet();
   readonly #seen = {
     disk: 'ok',
     divergences: 0,
@@ -54,7 +50,6 @@ export class Timeline {
       this.#watchMembers(replica);
       this.#watchLinks(replica);
       this.#watchStorage(replica);
-      if (replica.keyspace.slots !== null) this.#watchMoves();
     });
     statistics.observer.onAudit = (text, author) => this.add('command', text, { author });
   }
@@ -132,20 +127,6 @@ export class Timeline {
       if (was === undefined || findMember(raft.configuration, id) === undefined) continue;
       const text = `Node ${addressText(address)} is ${connected ? 'reachable again' : 'unreachable'}`;
       this.add('node', text, { isWarning: !connected });
-    }
-  }
-
-  #watchMoves(): void {
-    for (const move of this.#server.groups.moves.list().toReversed()) {
-      if (isOpenMove(move) || this.#endedMoves.has(move)) continue;
-      this.#endedMoves.add(move);
-      const { slots, target, state, message, movedSlots, movedKeys } = move;
-      const what = `slots ${formatRanges(slots).slice(0, MAX_SLOTS_TEXT)} to group ${target.slice(0, 8)}`;
-      if (state === 'success') this.add('slots', `Moved ${what}: ${movedKeys} keys`);
-      else {
-        const details = { isWarning: true, cause: message };
-        this.add('slots', `Stopped moving ${what} after ${movedSlots}`, details);
-      }
     }
   }
 

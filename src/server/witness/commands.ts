@@ -5,7 +5,7 @@ import { CommandTable } from '../../commands/command-table.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
-import { firstKeySlot } from '../dispatch/read-slots.ts';
+import { firstKeySlot } from '../dispatch/redirect-slot.ts';
 import type { Node } from '../node/node.ts';
 import { redirect } from '../node/redirect.ts';
 

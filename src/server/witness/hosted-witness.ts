@@ -1,4 +1,5 @@
 import { FIRST_LEVEL, requireSupported } from '../../base/feature-level.ts';
+import { NO_NODE } from '../../base/ids.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { HostPort } from '../../commands/local.ts';
 import type { Settings } from '../../config/settings.ts';
@@ -74,6 +75,21 @@ export class HostedWitness {
   /** An earlier process has joined for it, and no leader has ever sent it an entry: it has no vote. */
   get isUnused(): boolean {
     return !this.#hasJoined && this.node?.member?.isUnheard === true;
+  }
+
+  /** Returns its line of INFO. */
+  describe(): string {
+    const { clusterId, status, node } = this;
+    const head = `dbid=${clusterId},state=${status}`;
+    const member = node?.member ?? null;
+    if (member === null) return head;
+    const { raft, store, snapshots, self } = member;
+    const snapshot = snapshots.disk.stored === null ? 0 : (snapshots.disk.store?.size() ?? 0);
+    return (
+      `${head},id=${self},voting=${member.member(self)?.voting === true ? 'yes' : 'no'},` +
+      `leader_id=${raft.leader === NO_NODE ? -1 : raft.leader},current_index=${raft.last},` +
+      `file_size=${store.log.bytes},snapshot_size=${snapshot}`
+    );
   }
 
   #newNode(): [Node, CopyCheck] {

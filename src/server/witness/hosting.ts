@@ -3,6 +3,9 @@ import { folderOf } from '../../base/paths.ts';
 import { TRY_AGAIN_TEXT, WITNESS_TEXT } from '../../base/protocol-texts.ts';
 import type { HostPort } from '../../commands/local.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
+import type { CopyGuard } from '../node/copies/copy-guard.ts';
+import type { Node } from '../node/node.ts';
+import type { HostedWitnesses } from '../node/services/sharding.ts';
 import { HostedWitness, type WitnessHost } from './hosted-witness.ts';
 
 /** Witnesses in one server. Automatic placement gives it one or two. */
@@ -24,7 +27,7 @@ const TRY_AGAIN = new ErrorReply(`ERR ${TRY_AGAIN_TEXT}`);
 type Done = (reply: Reply) => void;
 
 /** The witnesses that this server runs for other clusters, each with its files in one folder. */
-export class Hosting {
+export class Hosting implements HostedWitnesses {
   readonly #server: WitnessHost;
   /** By cluster id. */
   readonly #all: Map<string, HostedWitness> = new Map();
@@ -41,6 +44,16 @@ export class Hosting {
 
   get(clusterId: string): HostedWitness | undefined {
     return this.#all.get(clusterId);
+  }
+
+  nodeOf(clusterId: string): Node | undefined {
+    return this.get(clusterId)?.node;
+  }
+
+  copyGuardOf(clusterId: string, id: number): CopyGuard | undefined {
+    const witness = this.get(clusterId);
+    const own = witness?.node?.member?.self ?? witness?.copies.checkedId;
+    return own === id ? witness?.copies : undefined;
   }
 
   get #folder(): string {
@@ -120,7 +133,6 @@ export class Hosting {
     }
   }
 
-  /** Calls `done` when all their files are closed. */
   close(done: () => void): void {
     this.#isOpen = false;
     let open = this.#all.size + 1;

@@ -240,7 +240,7 @@ t.test('nothing is read before there is a dataset', async (t) => {
   const rig = new ReadsRig(false);
   const pending = rig.read('get a');
   rig.read('get b', 'follower');
-  rig.reads.runWaiting(() => true);
+  rig.release(() => true);
   t.same([rig.reads.isReady(pending), rig.reads.isCaughtUp], [false, false]);
   rig.reads.attach(rig.replica);
   t.same(rig.asked, ['attach']);

@@ -3,13 +3,8 @@ import { slotScan } from '../../../src/commands/slots/slot-scan.ts';
 import { Args } from '../../../src/resp/args.ts';
 import { encodeCommand } from '../../../src/resp/command-encoder.ts';
 import { parseCommand } from '../../../src/resp/command-parser.ts';
-import {
-  firstKeySlot,
-  lockOf,
-  routeOf,
-  slotOf,
-  slotRefusal,
-} from '../../../src/server/dispatch/read-slots.ts';
+import { lockOf, slotRefusal } from '../../../src/server/dispatch/read-slots.ts';
+import { firstKeySlot, routeOf, slotOf } from '../../../src/server/dispatch/redirect-slot.ts';
 import { lockWaitTime } from '../../../src/server/groups/cross-group/lock-queue.ts';
 import { held } from '../../slots/fixture.ts';
 import { TABLE } from '../proxy/commands.ts';
@@ -164,7 +159,7 @@ t.test(
     const rig = new ReadsRig();
     const read = (line) => rig.read(line, 'yes', rig.newSession());
     const release = () => {
-      rig.reads.runWaiting((slot) => slot === 3300);
+      rig.release((slot) => slot === 3300);
       return rig.taken();
     };
     for (const line of ['get a', 'get b', 'mget a b']) read(line);
@@ -186,7 +181,7 @@ t.test('a read that has run with an earlier one does not run again', async (t) =
   rig.read('get b');
   rig.read('get b');
   rig.raft.readConfirmed = 1;
-  rig.reads.runWaiting(() => true);
+  rig.release(() => true);
   t.same(rig.taken(), ['B', 'B']);
 });
 
@@ -249,7 +244,7 @@ t.test('a read that must run now passes a later lock, unless it is on a follower
   const forced = (how, hasWaited = false) => {
     const rig = sharded();
     const pending = Object.assign(rig.read('get b', how), { index: 10, hasWaited });
-    rig.lock({ index: 11 }).reads.runWaiting(() => pending.slot > 0);
+    rig.lock({ index: 11 }).release(() => pending.slot > 0);
     return rig.taken().join();
   };
   t.same([forced('yes'), forced('follower'), forced('follower', true)], ['B', 'TRYAGAIN', 'B']);

@@ -1,8 +1,10 @@
 import { Prng } from '../../../src/base/prng.ts';
 import { slotOfCommand } from '../../../src/commands/slots/slot-of.ts';
+import { SlotReads } from '../../../src/features/sharding/slot-reads.ts';
 import { Args } from '../../../src/resp/args.ts';
 import { encodeArgs } from '../../../src/resp/command-encoder.ts';
 import { isError } from '../../../src/resp/reply.ts';
+import { runReadsOf } from '../../../src/server/dispatch/read-slots.ts';
 import { Reads } from '../../../src/server/dispatch/reads.ts';
 import { NOT_RUN_HERE } from '../../../src/server/errors.ts';
 import { REPLY_FROM_ELSEWHERE, REPLY_OF_READ } from '../../../src/server/session/reply-state.ts';
@@ -76,7 +78,7 @@ export class ReadsRig {
   readonly #log: string[] = [];
   readonly #events = Object.fromEntries(EVENTS.map((name) => [name, new Set()]));
   readonly host = this.#host();
-  readonly reads = new Reads(this.host);
+  readonly reads = this.#reads();
   readonly session = this.newSession();
 
   constructor(isAttached = true) {
@@ -103,7 +105,7 @@ export class ReadsRig {
       config: { isChosen: () => false },
       clients: new Map(),
       proxy: { forward },
-      groups: { policy: { isPlain: (session) => session.name === 'plain' } },
+      services: {},
       pubsub: { attach: () => this.asked.push('attach') },
       statistics: { observer: { start: nothing, stop: nothing } },
       facts: {
@@ -120,6 +122,19 @@ export class ReadsRig {
       countError: nothing,
       replied: nothing,
     };
+  }
+
+  /** As in a server, sharding hears of an event before the reads do. */
+  #reads(): Reads {
+    const { host } = this;
+    host.services.slotReads = new SlotReads(host, { isPlain: ({ name }) => name === 'plain' });
+    host.reads = new Reads(host);
+    return host.reads;
+  }
+
+  /** The slots for which `isWanted` holds are about to leave. */
+  release(isWanted: (slot: number) => boolean): void {
+    runReadsOf(this.host, this.replica, isWanted);
   }
 
   newSession(fields = {}): Session {

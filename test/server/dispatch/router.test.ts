@@ -1,6 +1,8 @@
 /** A command never takes a path on which it could overtake an earlier one of its client. */
+
 import t from 'tap';
 import { NO_NODE } from '../../../src/base/ids.ts';
+import { SlotRouter } from '../../../src/features/sharding/slot-router.ts';
 import { Args } from '../../../src/resp/args.ts';
 import { Router } from '../../../src/server/dispatch/router.ts';
 import { EARLIER_COMMANDS } from '../../../src/server/session/wait.ts';
@@ -30,24 +32,22 @@ function routeOf(words, earlier, { isLeader = false, slots = null, settings = {}
     readIndexes: { isStalled: false },
     keyspace: { slots, level: 5, isFollowing: false },
   };
-  const router = new Router(
-    {
-      node: { replica },
-      settings,
-      reads: { isCaughtUp: true, needsTime: () => false },
-      proxy: { isFullFor: () => false },
-      groups: {
-        quarantine: { refusal: null },
-        definitions: { keepsOut: () => false },
-        policy: { proxiesSlot: () => true },
-        store: { isSharding: false },
-        founding: { isPending: false },
-      },
-      backpressure: { isOn: false },
-      interceptors: [],
-    },
-    { holdsWrite: () => false },
-  );
+  const host = {
+    node: { replica },
+    settings,
+    reads: { isCaughtUp: true, needsTime: () => false },
+    proxy: { isFullFor: () => false },
+    backpressure: { isOn: false },
+  };
+  const groups = {
+    quarantine: { refusal: null },
+    definitions: { keepsOut: () => false },
+    policy: { proxiesSlot: () => true },
+    store: { isSharding: false },
+    founding: { isPending: false },
+  };
+  const interceptors = [new SlotRouter({ ...host, groups })];
+  const router = new Router({ ...host, interceptors }, { holdsWrite: () => false });
   const session = {
     transport: { kind: 'socket' },
     mode: { proxies: 'all' },
@@ -61,7 +61,7 @@ function routeOf(words, earlier, { isLeader = false, slots = null, settings = {}
   const args = Args.of(words);
   const command = TABLE.resolve(args);
   const task = { command, args, internal: null, waits: false, isRead: words === GET, slot: 1 };
-  const route = router.route(session, task, true);
+  const route = router.route(session, task);
   return route === EARLIER_COMMANDS ? 'wait' : route.kind;
 }
 

@@ -50,15 +50,12 @@ export class ProxyRig {
       logger: { warning: () => this.#log.push('warning') },
       world: { timers: { after: (delay, call) => this.timers.push({ delay, call }) } },
       own: { run: (words) => this.#log.push(`own: ${words.join(' ')}`) },
-      groups: {
-        policy,
-        links: { flush: step('flush groups'), close: step('close groups') },
-        crossGroup: { batches },
-      },
       dispatcher: { runHere: ({ line }) => this.#log.push(`here: ${line}`) },
     };
     const count = (_, hasFailed) => this.counted.push(hasFailed ? 'failed call' : 'call');
     this.proxy = new ProxyClient(host, { answered: step('answered'), count });
+    const links = { flush: step('flush groups'), close: step('close groups') };
+    this.proxy.routing = { policy, links, batches };
     this.leader = Object.assign(this.proxy.member, this.#link('leader', true), {
       connections: {
         current: {},

@@ -209,7 +209,7 @@ t.test('calls from what is left of a group that was given up raise no alarm', as
   const lost = s.id(0);
   const [reused, ...others] = s.groups[0].nodes;
   s.pass(5000);
-  const host = s.groups[1].nodes.find(({ server }) => server.witnesses.hosted.get(lost));
+  const host = s.groups[1].nodes.find(({ server }) => server.services.witnesses.get(lost));
   for (const node of others) node.crash('kill');
   loseVolume(reused);
   // Outside the cluster, the witness's host does not learn that the group is given up.
@@ -221,6 +221,6 @@ t.test('calls from what is left of a group that was given up raise no alarm', as
   reused.restart();
   s.pass(10_000);
   t.equal(s.view(reused).state.self, s.id(1));
-  t.equal(host.server.witnesses.hosted.all().length, 1);
+  t.equal(host.server.services.witnesses.all().length, 1);
   t.same(problemsOf(reused), []);
 });

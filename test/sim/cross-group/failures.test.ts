@@ -74,7 +74,7 @@ t.test('a lock outlasts its home, stops only its slot, and ends with SEIZE', asy
   const strays = "redis.call('incr', KEYS[1]) return redis.pcall('incr', 'c')";
   for (const words of [['INCR', 'c'], ['FLUSHALL'], ['EVAL', strays, 1, 'g']])
     t.match(s.call(s.nodes[1], ...words), /^-TRYAGAIN a slot is locked/);
-  t.match(s.nodes[1].server.groups.alarms, [{ code: 'slots-locked', text: home }]);
+  t.match(s.nodes[1].server.services.sharding.alarms, [{ code: 'slots-locked', text: home }]);
   t.match(s.nodes[1].server.status.read().sharding.crossGroup, { locks: 1, waits: 3, waiting: 0 });
   s.must(s.nodes[0], 'RAFT.SLOTS', 'SEIZE', home, 'ACCEPT-DATA-LOSS');
   s.pass(500);
@@ -222,7 +222,7 @@ t.test('a user that it cannot store does not hold up the other calls to it', asy
   connect(source).send('ACL', 'SETUSER', 'ann');
   s.pass(100);
   let answer = null;
-  source.server.groups.calls.toGroup(s.id(2), ['ECHO', 'there'], (reply) => {
+  source.server.services.sharding.calls.toGroup(s.id(2), ['ECHO', 'there'], (reply) => {
     answer = reply;
   });
   s.pass(500);

@@ -228,7 +228,7 @@ t.test('a restarted node does not warn that the cluster has become sharded', asy
   for (const node of nodes) node.restart();
   s.pass(100);
   t.equal(connect(nodes[0]).call('MSET', 'a', 1, 'b', 1), 'OK');
-  t.equal(nodes[0].server.groups.crossSlotCommand, null);
+  t.equal(nodes[0].server.services.sharding.crossSlotCommand, null);
 });
 
 /** The group of `b` is at level 3, and that of `a` at level 2. */

@@ -10,7 +10,7 @@ const codes = (replies) => replies.map((reply) => String(reply).split(' ')[0]);
 const fourTimes = (...replies) => [...replies, ...replies, ...replies, ...replies];
 
 const { s, connect, follower, records } = threeGroups(1);
-const { counters } = follower().server.groups.crossGroup;
+const { counters } = follower().server.services.sharding.crossGroup;
 const client = connect();
 client.call('MSET', 'a', 1, 'b', 1, 'c', 1);
 

@@ -194,7 +194,7 @@ t.test(
     const frozen = source.groups[0].nodes.find((node) => !node.leads);
     const client = sites.connect(source);
     sites.follow(0, frozen.address);
-    const isPaused = () => source.leader(1).server.groups.locks.isPaused;
+    const isPaused = () => source.leader(1).server.services.sharding.locks.isPaused;
     for (let i = 0; i < 20_000 && !isPaused(); i++) source.pass(0.25);
     t.ok(isPaused());
     frozen.machine.pause(100_000);
@@ -208,7 +208,7 @@ t.test('the same holds for a move, which is paused earlier', async (t) => {
   const sites = new Sites(SEED, [3, 1], [1]);
   const { source, simulation } = sites;
   const frozen = source.groups[0].nodes.find((node) => !node.leads);
-  const { moves } = source.leader(1).server.groups;
+  const { moves } = source.leader(1).server.services.sharding;
   const calls = t.capture(moves, 'pause', moves.pause);
   sites.follow(0, frozen.address);
   for (let i = 0; i < 20_000 && calls.calls.length === 0; i++) source.pass(0.05);

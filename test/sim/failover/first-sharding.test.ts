@@ -108,7 +108,7 @@ t.test('reads go on while the first slot map is being committed', async (t) => {
   s.pass(100);
   for (const { machine } of cluster.nodes)
     if (machine !== leader.machine) machine.disk.slowSyncs(400);
-  const { store } = leader.server.groups;
+  const { store } = leader.server.services.sharding;
   new Pending(s.client(leader), 'CLUSTER', 'MEET', second.address.host, `${second.address.port}`);
   cluster.until('the map is appended', () => store.isSharding);
   t.equal(s.must(leader, 'GET', 'k'), 'v');

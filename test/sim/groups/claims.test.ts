@@ -87,7 +87,7 @@ t.test('SEIZE spares what a silent group has got from the lost one', async (t) =
 function claimBoth(s, leaders) {
   const operation = { kind: 'claim', slots: [{ first: 3000, last: 3999 }] };
   for (const { machine, server } of leaders)
-    machine.call(() => server.groups.store.change(operation, () => {}));
+    machine.call(() => server.services.sharding.store.change(operation, () => {}));
   s.pass(1000);
 }
 

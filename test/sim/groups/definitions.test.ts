@@ -183,7 +183,7 @@ t.test('commands on several groups wait for one that is about to get the users',
   ];
   const clients = s.nodes.map((node) => commands.map(() => new PlainClient(s.simulation, node)));
   for (const group of s.groups) s.link(group);
-  const hasUsers = ({ server }) => server.groups.definitions.isComplete;
+  const hasUsers = ({ server }) => server.services.sharding.definitions.isComplete;
   s.groups[0].until('one group has the users', () => s.nodes.some(hasUsers));
   const first = clients[s.nodes.findIndex(hasUsers)];
   const late = s.nodes.findLast((node) => !hasUsers(node));

@@ -52,7 +52,7 @@ export class Invariants {
     const set = (server) => {
       current = server;
       if (server === null) return;
-      const { calls } = server.groups;
+      const { calls } = server.services.sharding;
       const toGroup = calls.toGroup.bind(calls);
       calls.toGroup = (group, words, done) => {
         if (words[1] === 'PIECE') this.#shifts.add(JSON.parse(words[3]).shift ?? 0);

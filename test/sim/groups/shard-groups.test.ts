@@ -28,7 +28,10 @@ function orchestrated(seed, size, options = []) {
   const external = ['--raft.external-sharding', 'yes', ...options];
   const s = clusters(seed, size, ['0:16383', '0:16383'], ...external);
   const leader = (i) => {
-    s.groups[i].until('there is a leader', () => s.groups[i].leader()?.server.groups.store.leader);
+    s.groups[i].until(
+      'there is a leader',
+      () => s.groups[i].leader()?.server.services.sharding.store.leader,
+    );
     return s.groups[i].leader();
   };
   const at = (i, ...words) => s.call(leader(i), ...words);

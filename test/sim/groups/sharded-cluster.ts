@@ -67,7 +67,7 @@ export class ShardedCluster {
   }
 
   view(node) {
-    return node.server?.groups.store.view ?? null;
+    return node.server?.services.sharding.store.view ?? null;
   }
 
   id(i: number): string {
@@ -77,7 +77,7 @@ export class ShardedCluster {
   leader(i: number) {
     this.groups[i].until(
       'the group has a leader',
-      () => this.groups[i].leader()?.server.groups.store.decides === true,
+      () => this.groups[i].leader()?.server.services.sharding.store.decides === true,
     );
     return this.groups[i].leader();
   }

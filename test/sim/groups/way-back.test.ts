@@ -17,7 +17,7 @@ function moveWhile(s, ...commands) {
   s.client(a).send(['RAFT.SLOTS', 'MOVE', s.id(1), SLOTS], ({ reply }) => {
     move.text = reply?.text ?? reply;
   });
-  const { calls } = a.server.groups;
+  const { calls } = a.server.services.sharding;
   const { toGroup } = calls;
   let held = null;
   calls.toGroup = (group, words, done) => {

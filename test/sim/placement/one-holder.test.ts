@@ -217,7 +217,7 @@ t.test('keys that a move has left behind do not come back', async (t) => {
   grow(s);
   s.must(s.leader(0), 'SET', 'b', 'old');
   s.move(0, 1, 3300);
-  const { store } = s.leader(1).server.groups;
+  const { store } = s.leader(1).server.services.sharding;
   const change = store.change.bind(store);
   store.change = (operation, ...rest) => operation.kind === 'sweep' || change(operation, ...rest);
   s.move(1, 0, 3300);

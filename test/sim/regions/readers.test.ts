@@ -150,7 +150,7 @@ t.test('it hosts no witness, and leaves with its group', async (t) => {
   s.join(s.add('b'), a);
   s.pass(8000);
   t.same(
-    [b, reader].map(({ server }) => server.witnesses.hosted.all().length),
+    [b, reader].map(({ server }) => server.services.witnesses.all().length),
     [1, 0],
   );
   s.join(s.add('c'), a);

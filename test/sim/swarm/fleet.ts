@@ -92,7 +92,7 @@ export class Node extends SimNode {
   /** Its own membership, and the witnesses that it hosts. */
   get members(): Replica[] {
     if (!this.machine.running || this.server === null) return [];
-    const hosted = this.server.witnesses.hosted.all().map(({ node }) => node?.member);
+    const hosted = this.server.services.witnesses.all().map(({ node }) => node?.member);
     return [this.server.node.member, ...hosted].flatMap((member) => member ?? []);
   }
 

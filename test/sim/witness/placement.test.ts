@@ -106,7 +106,10 @@ t.test('a witness that is removed before it has heard from its group finds that 
   const [leader, host] = [s.leader(0), s.leader(1)];
   const client = s.client(host);
   client.send(['RAFT.NODE', 'HOST', s.id(0), nameOf(leader)], () => client.close());
-  s.groups[0].until('it has joined', () => host.server?.witnesses.nodeOf(s.id(0)) !== undefined);
+  s.groups[0].until(
+    'it has joined',
+    () => host.server?.services.witnesses.nodeOf(s.id(0)) !== undefined,
+  );
   host.crash('kill');
   s.pass(15_000);
   host.restart();

@@ -3,7 +3,7 @@ import type { SimNode } from '../sim-cluster.ts';
 
 /** The ids of the groups whose witnesses this server hosts. */
 export function hostedBy({ server }: SimNode): string[] {
-  return server?.witnesses.hosted.all().map(({ clusterId }) => clusterId) ?? [];
+  return server?.services.witnesses.all().map(({ clusterId }) => clusterId) ?? [];
 }
 
 export function hostOf(s: ShardedCluster, group: number): SimNode {

@@ -7,6 +7,7 @@ import type { HostPort } from '../../../commands/local.ts';
 import { dataMembers } from '../../../raft/configuration.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
 import { isAbsorbed } from '../../../slots/directory.ts';
+import { callTimeout } from '../../node/hold-time.ts';
 import { peerSetup } from '../../node/peer-setup.ts';
 import type { Introductions } from '../discovery/introductions.ts';
 import type { Sightings } from '../discovery/sightings.ts';
@@ -14,8 +15,6 @@ import type { Done, GroupsHost } from '../host.ts';
 import type { SlotStore } from '../slot-store.ts';
 import { textIn } from './own-commands.ts';
 
-/** Election timeouts that a group gets to find a leader. */
-const ELECTIONS = 10;
 /** Election timeouts that a node gets to answer. */
 const ANSWER_ELECTIONS = 3;
 
@@ -82,7 +81,7 @@ export class Calls {
   }
 
   get timeout(): number {
-    return ELECTIONS * this.#host.settings.raftElectionTimeout;
+    return callTimeout(this.#host.settings);
   }
 
   /** The nodes of a group, its leader first. */

@@ -16,6 +16,7 @@ import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
 import { FOLLOW_ENTRY } from '../../../commands/follow/follow-entry.ts';
 import { isPartForSource } from '../../../commands/follow/source-parts.ts';
 import { LOAD_STEP } from '../../../commands/load/load-entry.ts';
+import { keysOfCommand } from '../../../commands/slots/keys-of.ts';
 import { isOfRuleChange } from '../../../commands/slots/placement-entry.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
@@ -24,7 +25,7 @@ import { type Lock, touches } from '../../../slots/commit/ledger.ts';
 import { type Claim, EVERYTHING, LockTable } from '../../../slots/commit/lock-table.ts';
 import { type Timing, timeOfPart } from '../../../slots/commit/time.ts';
 import type { SlotRange } from '../../../slots/ranges.ts';
-import { clientCommands } from '../../observe/carried.ts';
+import { clientCommands, decodeCommand } from '../../observe/carried.ts';
 import type { Session } from '../../session/session.ts';
 import type { Wait } from '../../session/wait.ts';
 import type { GroupsHost } from '../host.ts';
@@ -82,7 +83,15 @@ type LockWait = Wait & Pick<Waiter, 'place'>;
 type Refusal = { readonly kind: 'refuse'; readonly reply: Reply };
 type LockQueueHost = Pick<
   GroupsHost,
-  'table' | 'settings' | 'events' | 'waiting' | 'now' | 'lifecycle' | 'world' | 'proxyLinks'
+  | 'table'
+  | 'settings'
+  | 'events'
+  | 'waiting'
+  | 'now'
+  | 'lifecycle'
+  | 'world'
+  | 'proxyLinks'
+  | 'node'
 >;
 
 const refuse = (reply: Reply): Refusal => ({ kind: 'refuse', reply });
@@ -362,7 +371,7 @@ export class LockQueue {
     if (request.takesLock && this.#slow.defers(request)) return true;
     if (request.slots === 'all' && this.#pieces.length > 0) return true;
     // A popped element may yet go back to its key, which new rules could give to another group.
-    if (request.changesRules && this.#host.proxyLinks.withheldSlots.length > 0) return true;
+    if (request.changesRules && withheldSlots(this.#host).length > 0) return true;
     const isDraining = this.draining.length > 0 && touches(request, this.draining);
     // A command on one slot takes no lock, so it need not sit out a whole line of transactions.
     const goesFirst = (other: Waiter): boolean =>
@@ -422,6 +431,17 @@ export class LockQueue {
       },
     );
   }
+}
+
+/** The slots to which popped elements may have to go back, by the present slot map. */
+export function withheldSlots({ node, proxyLinks }: LockQueueHost): number[] {
+  const slots = node.replica?.keyspace.slots ?? null;
+  if (slots === null) return [];
+  return proxyLinks.withheldPops
+    .flatMap(({ command, sent, db }) =>
+      sent === null ? [] : keysOfCommand(command, decodeCommand(sent), db),
+    )
+    .map(({ db, key }) => slots.slotOf(db, key));
 }
 
 /** Milliseconds for which a command waits for a lock. */

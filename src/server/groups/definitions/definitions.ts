@@ -21,7 +21,7 @@ import { ErrorReply, isError, OK, type Reply } from '../../../resp/reply.ts';
 import { NO_SLOT, SLOTS } from '../../../slots/key-slot.ts';
 import { countSlots } from '../../../slots/ranges.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
-import { type GroupRecord, heldBy, type SlotState } from '../../../slots/state.ts';
+import { type GroupRecord, heldBy, otherGroups, type SlotState } from '../../../slots/state.ts';
 import { whenAllKnow } from '../../access/news.ts';
 import type { PendingReply } from '../../session/session.ts';
 import type { Calls } from '../calls/calls.ts';
@@ -52,13 +52,6 @@ interface WaitingReply {
   readonly index: number;
   readonly deadline: number;
   readonly send: () => void;
-}
-
-/** The other groups that have a log and an address. */
-export function otherGroups({ self, groups }: SlotState): GroupRecord[] {
-  return groups.filter(
-    ({ id, status, nodes }) => id !== self && status === 'active' && nodes.length > 0,
-  );
 }
 
 function otherHolders(state: SlotState): GroupRecord[] {

@@ -59,8 +59,8 @@ export class Discovery {
 
   /** This server's own Raft node, and the witnesses that it hosts. */
   get #members(): Replica[] {
-    const { node, witnesses } = this.#host;
-    const hosted = witnesses.hosted.all().map((witness) => witness.node?.member);
+    const { node, services } = this.#host;
+    const hosted = services.witnesses?.all().map((witness) => witness.node?.member) ?? [];
     return [node.member, ...hosted].flatMap((member) => member ?? []);
   }
 

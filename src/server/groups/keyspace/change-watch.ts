@@ -6,11 +6,11 @@ import { readSubscribers } from '../../../replica/links/published.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import { ErrorReply } from '../../../resp/reply.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
+import { otherGroups } from '../../../slots/state.ts';
 import type { DatabaseStatus } from '../../../status/types.ts';
 import { unpackEvent } from '../../proxy/events.ts';
 import type { RemoteChanges } from '../../pubsub/tracking-across.ts';
 import type { Session } from '../../session/session.ts';
-import { otherGroups } from '../definitions/definitions.ts';
 import type { GroupsHost } from '../host.ts';
 import {
   FRAME_CHANGED_KEYS,

@@ -14,8 +14,10 @@ import { needsFourthLevel } from '../../../slots/placement.ts';
 import { formatRanges, rangeAt } from '../../../slots/ranges.ts';
 import { type Attempt, type EpochRange, served } from '../../../slots/state.ts';
 import type { BackgroundTask, Slice } from '../../../world/background/budget.ts';
+import { runReadsOf } from '../../dispatch/read-slots.ts';
 import type { Calls } from '../calls/calls.ts';
 import type { LockQueue } from '../cross-group/lock-queue.ts';
+import { withheldSlots } from '../cross-group/lock-queue.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { PieceMessage } from '../messages.ts';
 import type { SlotStore } from '../slot-store.ts';
@@ -301,7 +303,7 @@ export class Transfer {
     const blockers = releaseBlockers(replica.keyspace, slots);
     this.#firstBlockers ??= new Set(blockers);
     if (!blockers.some((id) => this.#firstBlockers?.has(id))) locks.draining = slots;
-    const isOwed = host.proxyLinks.withheldSlots.some((slot) => rangeAt(slots, slot) !== undefined);
+    const isOwed = withheldSlots(host).some((slot) => rangeAt(slots, slot) !== undefined);
     if (blockers.length === 0 && !isOwed && !locks.locksAnyOf(replica, slots)) return true;
     this.#drainsSince ??= host.now();
     if (host.now() - this.#drainsSince > DRAIN_ELECTIONS * host.settings.raftElectionTimeout)
@@ -329,7 +331,7 @@ export class Transfer {
     // holds no reads back, and may apply the entry long after its successor has committed it.
     const runReads = (): void => {
       if (this.#phase === 'releasing' && this.#setup.replica.isLeader)
-        host.reads.runWaiting((slot) => this.holds(slot));
+        runReadsOf(host, this.#setup.replica, (slot) => this.holds(slot));
     };
     const rulesVersion = this.#placement?.version;
     store.change({ kind: 'release', target, slots, rulesVersion }, released, undefined, runReads);

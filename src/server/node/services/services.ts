@@ -1,6 +1,7 @@
 import type { LocalNode, LoginOutcome, NamedLogin } from '../../../commands/local.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import type { ReplicationService } from './replication.ts';
+import type { HostedWitnesses, ShardingService, SlotReadRules, SlotRules } from './sharding.ts';
 
 /** What the server calls in its features. At most one provides each service, and any may be missing. */
 export interface Services {
@@ -8,6 +9,10 @@ export interface Services {
   readonly cursors?: LocalNode['cursors'];
   indexMemory?(keyspace: Keyspace): IndexMemory;
   readonly replication?: ReplicationService;
+  readonly sharding?: ShardingService;
+  readonly slots?: SlotRules;
+  readonly slotReads?: SlotReadRules;
+  readonly witnesses?: HostedWitnesses;
 }
 
 /** A service outside the cluster, such as an LDAP directory, that checks the passwords of some users. */

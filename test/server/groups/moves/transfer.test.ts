@@ -35,7 +35,7 @@ class Move {
         logger: { warning: () => {} },
         pubsub: { observers: { set: observe } },
         world: { background: { runSoon } },
-        proxyLinks: { withheldSlots: [] },
+        node: { replica: null },
       },
       store: { change: (change, done) => this.entries.push({ ...change, done }) },
       calls: { toGroup: (_, words, done) => this.#due.push(() => done(this.#answer(words))) },

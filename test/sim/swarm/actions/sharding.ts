@@ -99,7 +99,9 @@ export const cancel: Feature = {
   run: retried(async (run, random) => {
     await ensureSeveralGroups(run, random);
     const findSource = (): Group | undefined =>
-      run.fleet.groups.find(({ leader }) => leader?.server?.groups.moves.isIdle === false);
+      run.fleet.groups.find(
+        ({ leader }) => leader?.server?.services.sharding.moves.isIdle === false,
+      );
     const before = run.counts['moves cancelled'];
     // A move takes milliseconds, so there is rarely one to cancel unless this step starts it.
     const moving = findSource() ? undefined : moveSeveral(run, random);

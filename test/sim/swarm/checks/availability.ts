@@ -282,7 +282,8 @@ export class Availability {
     const isCopySlow = [...this.#impaired, ...this.#slow, ...this.#distant].some(({ server }) =>
       server?.services.replication.replicas.list().some(({ state }) => state === 'wait_bgsave'),
     );
-    const isPaused = isCopySlow && leaders.some(({ server }) => server?.groups.locks.isPaused);
+    const isPaused =
+      isCopySlow && leaders.some(({ server }) => server?.services.sharding.locks.isPaused);
     this.#states.observe('pause for a slow copy', isPaused);
     for (const group of [...groups, ...missedGroups]) {
       const quorum = this.#quorumOf(group, working);

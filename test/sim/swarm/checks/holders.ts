@@ -22,7 +22,7 @@ export function checkUnsharded(run: Run): void {
   if (other === undefined) return;
   for (const { name, slots, leader } of groups) {
     if (slots !== null || leader?.replica?.servesReads !== true) continue;
-    const { founding, quarantine } = leader.server.groups;
+    const { founding, quarantine } = leader.server.services.sharding;
     if (leader.replica.keyspace.slots === null && !founding.isPending && !quarantine.refusal)
       run.fail('holder', `group ${name} serves all slots, also those of ${other.name}`);
   }

@@ -81,7 +81,9 @@ export class Locks {
     const { fleet, now } = this.#run;
     this.#noteStopped();
     if (this.roundTrip > 0) {
-      const lengths = fleet.groups.map(({ leader }) => leader?.server?.groups.locks.count ?? 0);
+      const lengths = fleet.groups.map(
+        ({ leader }) => leader?.server?.services.sharding.locks.count ?? 0,
+      );
       this.#lines.push({ at: now, milliseconds: 2 * this.roundTrip * Math.max(0, ...lengths) });
     }
     return fleet.groups.flatMap((group) => this.#inDoubtAt(group));

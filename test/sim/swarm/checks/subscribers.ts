@@ -8,7 +8,7 @@ const CHANNELS = ['news', 'results'];
 export function whatIsMiscounted({ fleet }: Run): string | null {
   for (const { name, server, replica, settings } of fleet.groups.flatMap(({ nodes }) => nodes)) {
     if (!replica || replica.isWitness || !Number(settings['raft.standalone-port'])) continue;
-    const { view, isApart } = server.groups.store;
+    const { view, isApart } = server.services.sharding.store;
     if (view === null || isApart || view.group(view.state.self)?.status === 'forgotten') continue;
     const leaders = otherGroups(view.state).map(
       ({ id }) => fleet.groups.find((group) => group.id === id)?.leader?.server,

@@ -139,10 +139,10 @@ export class Probes {
 
   #watchProxy(node: Node): void {
     const { server } = node;
-    const { proxy, groups, dispatcher } = server;
+    const { proxy, services, dispatcher } = server;
     const proxying = this.#proxying;
     const known = new WeakSet();
-    after(groups.links, 'linkTo', (link) => {
+    after(services.sharding.links, 'linkTo', (link) => {
       if (!known.has(link)) proxying.opened(node, link, { node: link.origin, incarnation: 0 });
       known.add(link);
     });

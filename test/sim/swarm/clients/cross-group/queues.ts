@@ -92,7 +92,10 @@ class Queues extends Spread {
       const leaders = fleet.groups.flatMap(({ leader }) => leader ?? []);
       const hasJob = ({ replica }: Node): boolean =>
         keys.some((key) => replica?.keyspace.database(this.db).has(key));
-      if (leaders.some(({ server }) => server?.groups.locks.isPaused) && leaders.some(hasJob))
+      if (
+        leaders.some(({ server }) => server?.services.sharding.locks.isPaused) &&
+        leaders.some(hasJob)
+      )
         lastAt = this.run.now;
       if (!isOver) simulation.after(POLL, poll);
     };

@@ -58,7 +58,11 @@ const flush: Company = async (run, random, source, start) => {
   const connection = new Connection(run, random, { isStandalone: true, greeting });
   await connection.send(tagsOf(source).map((tag) => ['SET', `{${tag}}flushed`, 'x']));
   const moving = start();
-  await run.tasks.until(() => source.leader?.server.groups.moves.isIdle !== true, SOON, LOOK);
+  await run.tasks.until(
+    () => source.leader?.server.services.sharding.moves.isIdle !== true,
+    SOON,
+    LOOK,
+  );
   await run.sleep(random.float() * 4);
   await connection.call('FLUSHDB');
   connection.close();
@@ -88,7 +92,7 @@ const lostAnswer: Company = async (run, random, source, start) => {
   const isDue = (): unknown =>
     isReleased
       ? source.slots?.state.departure
-      : source.leader?.server.groups.moves.isIdle === false;
+      : source.leader?.server.services.sharding.moves.isIdle === false;
   await run.tasks.until(isDue, SOON, LOOK);
   await run.sleep(random.float() * 3);
   const others = run.fleet.nodes.filter(({ group }) => group !== source);
