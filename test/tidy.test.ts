@@ -73,8 +73,8 @@ const WITH_COMMANDS: readonly string[] = ['budget', 'geo', 'search'];
 const SERVER_LAYERS: readonly string[] = [
   'schemas',
   ...['errors.ts', 'session', 'observe', 'statistics.ts', 'node', 'eviction', 'memory-guard.ts'],
-  ...['access', 'pubsub', 'policy', 'scripts', 'proxy', 'groups', 'dispatch'],
-  ...['status', 'local', 'standalone', 'witness', 'owner'],
+  ...['access', 'pubsub', 'policy', 'scripts', 'proxy', 'dispatch'],
+  ...['witness', 'status', 'local', 'standalone', 'owner'],
 ];
 
 /** Entry points of a process or thread: they know its arguments and end it. */
@@ -203,7 +203,6 @@ rule('the folders of the server import one way', () => {
   };
   return productive
     .filter((file) => roomOf(file.path) === 'server')
-    .filter((file) => !/groups\/|sharding-status|group-setup/.test(file.path))
     .flatMap((file) =>
       file.importedFiles
         .filter((other) => roomOf(other) === 'server')

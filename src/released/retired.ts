@@ -12,12 +12,12 @@ import { allFeatures } from '../features/all.ts';
 import { restoredGroup } from '../features/replication/cluster/coverage.ts';
 import type { FollowHost } from '../features/replication/follow/follow-host.ts';
 import { isOneOfSeveral } from '../features/replication/follow/scope.ts';
+import type { Done } from '../features/sharding/host.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { versionOf } from '../keyspace/rdb/dump.ts';
 import { RDB_ARRAY, RDB_VERSION_8_8 } from '../keyspace/rdb/rdb-type.ts';
 import { InputFile } from '../redis-files/input.ts';
 import type { Reply } from '../resp/reply.ts';
-import type { Done } from '../server/groups/host.ts';
 import type { Shared } from '../server/node/shared.ts';
 import { Server as BareServer, type ServerSetup } from '../server/server.ts';
 import { type Answer, type Question, readQuestionFrame } from '../server/status/questions.ts';
@@ -32,11 +32,11 @@ export {
   flushDatabases as emptyDatabases,
   flushDataset as emptyDataset,
 } from '../commands/load/load-entry.ts';
+export { Job as CommitBatching } from '../features/sharding/cross-group/job.ts';
 export { DiskReserve as FileRoom } from '../replica/space/disk-reserve.ts';
 export { LogSpace as Shortage } from '../replica/space/log-space.ts';
 export { WaitingShare as WaitingWriters } from '../replica/space/pacing.ts';
 export { NO_REPLY_FROM_GROUP as UNKNOWN } from '../server/errors.ts';
-export { Job as CommitBatching } from '../server/groups/cross-group/job.ts';
 export { ProxyClient as GroupProxy, ProxyClient as WaitingLanes } from '../server/proxy/client.ts';
 export {
   ClientQueue as GroupLane,

@@ -1,4 +1,3 @@
-import type { Config } from '../config/config.ts';
 import { ConfigError } from '../config/directives.ts';
 import type { Settings } from '../config/settings.ts';
 import type { Replica } from '../replica/replica.ts';
@@ -7,7 +6,7 @@ import { concernsEncryption, useCertificates } from './encryption.ts';
 import type { Feature } from './feature.ts';
 import type { Listeners } from './listeners.ts';
 import { closeFiles } from './local/close-files.ts';
-import { Shutdown, type ShutdownHost } from './local/shutdown.ts';
+import { mayRestartEmpty, Shutdown, type ShutdownHost } from './local/shutdown.ts';
 import type { CopyGuard } from './node/copies/copy-guard.ts';
 import type { ServerEnd } from './node/shared.ts';
 import type { Output } from './session/output.ts';
@@ -182,18 +181,4 @@ export class Lifecycle implements ServerEnd {
       else exited(isClean && this.#whyUnfit === undefined ? 0 : 1, this.#whyUnfit);
     });
   }
-}
-
-/**
- * Whether a removed node goes on as an empty server, as in Redis Cluster. Not if it would then found or join
- * a cluster by itself, or be open because its logins were only in the dataset.
- */
-export function mayRestartEmpty(
-  { settings, userLines }: Config,
-  access: { readonly isForAll: boolean },
-): boolean {
-  const { clusterEnabled, raftPeers, raftInit, requirepass, aclfile } = settings;
-  const keepsLogins =
-    access.isForAll || requirepass !== '' || aclfile !== '' || userLines.length > 0;
-  return clusterEnabled && raftPeers === '' && !raftInit && keepsLogins;
 }

@@ -4,11 +4,11 @@ import { NEEDS_LEVEL_TEXT } from '../../src/commands/command-table.ts';
 import { USERS_LOADING_TEXT } from '../../src/commands/connection/auth.ts';
 import { ID_USED_TEXT } from '../../src/commands/raft/node.ts';
 import { MALFORMED, SLOT_REFUSAL_TEXT } from '../../src/commands/slots/slot-entry.ts';
+import { UNDECIDED } from '../../src/features/sharding/claims.ts';
+import { LEVEL_TOO_LOW } from '../../src/features/sharding/cross-group/caller.ts';
+import { clockSkewText } from '../../src/features/sharding/moves/intake.ts';
 import { sortPropertyText } from '../../src/search/errors.ts';
 import { JOINING } from '../../src/server/errors.ts';
-import { UNDECIDED } from '../../src/server/groups/claims.ts';
-import { LEVEL_TOO_LOW } from '../../src/server/groups/cross-group/caller.ts';
-import { clockSkewText } from '../../src/server/groups/moves/intake.ts';
 import { OLDER_RELEASE_TEXT } from '../../src/server/standalone/all-nodes.ts';
 import { STRANDED } from '../../src/slots/rule-changes.ts';
 

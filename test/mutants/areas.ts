@@ -51,8 +51,12 @@ export const AREAS: Readonly<Record<string, Area>> = {
     ),
   },
   reads: {
-    sources: within('src/server/dispatch', 'reads.ts read-slots.ts'),
-    tests: within('server/dispatch', 'read-barriers read-slots'),
+    sources: [
+      'src/server/dispatch/reads.ts',
+      'src/server/dispatch/redirect-slot.ts',
+      ...within('src/features/sharding/routing', 'read-slots.ts slot-reads.ts'),
+    ],
+    tests: ['server/dispatch/read-barriers', 'features/sharding/routing/read-slots'],
   },
   staleness: {
     sources: [
@@ -96,20 +100,23 @@ export const AREAS: Readonly<Record<string, Area>> = {
   links: {
     sources: [
       ...within('src/server/proxy', 'link.ts leader-link.ts member-link.ts'),
-      'src/server/groups/proxy/group-link.ts',
+      'src/features/sharding/proxy/group-link.ts',
     ],
-    tests: [...within('server/proxy', 'leader-link member-link'), 'server/groups/proxy/group-link'],
+    tests: [
+      ...within('server/proxy', 'leader-link member-link'),
+      'features/sharding/proxy/group-link',
+    ],
   },
   inbound: {
-    sources: ['src/server/groups/proxy/inbound-links.ts'],
-    tests: ['server/groups/proxy/inbound-links'],
+    sources: ['src/features/sharding/proxy/inbound-links.ts'],
+    tests: ['features/sharding/proxy/inbound-links'],
   },
   resolver: {
-    sources: ['src/server/groups/cross-group/resolver.ts'],
-    tests: ['server/groups/cross-group/resolver'],
+    sources: ['src/features/sharding/cross-group/resolver.ts'],
+    tests: ['features/sharding/cross-group/resolver'],
   },
   pipelines: {
-    sources: ['src/server/groups/pipelines/'],
-    tests: within('server/groups/pipelines', 'stretch batch batches'),
+    sources: ['src/features/sharding/pipelines/'],
+    tests: within('features/sharding/pipelines', 'stretch batch batches'),
   },
 };

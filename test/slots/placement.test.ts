@@ -3,12 +3,12 @@ import { keysOfCommand } from '../../src/commands/slots/keys-of.ts';
 import { swapRefusal } from '../../src/commands/slots/placement.ts';
 import { allKeysOf, slotOfCommand } from '../../src/commands/slots/slot-of.ts';
 import { wholeTable } from '../../src/commands/whole-table.ts';
-import { Args } from '../../src/resp/args.ts';
 import {
   MAX_SUGGESTIONS,
   SAMPLES_PER_TICK,
   Suggestions,
-} from '../../src/server/groups/placement/suggestions.ts';
+} from '../../src/features/sharding/placement/suggestions.ts';
+import { Args } from '../../src/resp/args.ts';
 import { rulesConflict } from '../../src/slots/directory.ts';
 import { NO_SLOT, SEVERAL_SLOTS, slotOfKey } from '../../src/slots/key-slot.ts';
 import {

@@ -91,7 +91,7 @@ export const JSON_PARSERS: Readonly<Record<string, number>> = {
   'src/library/installed.ts': 1,
   'src/world/service/source-lines.ts': 1,
   'src/commands/cross-group/verdict.ts': 1,
-  'src/server/groups/groups-file.ts': 1,
+  'src/features/sharding/groups-file.ts': 1,
   // Log entries and stored state. A stricter check would change how the logs of a release are applied.
   'src/admin/source/stored-state.ts': 1,
   'src/admin/source/unfollow.ts': 1,

@@ -1,5 +1,5 @@
 import type { Core, Feature } from '../../server/feature.ts';
-import type { Groups } from '../../server/groups/groups.ts';
+import type { Groups } from '../sharding/groups.ts';
 import { HttpPort } from './http-port.ts';
 
 /** Serves probes, metrics, the JSON API and the console on `http-port`. Without that, nothing of it runs. */

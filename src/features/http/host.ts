@@ -1,5 +1,5 @@
 import type { Core } from '../../server/feature.ts';
-import type { Groups } from '../../server/groups/groups.ts';
+import type { Groups } from '../sharding/groups.ts';
 
 /** What the HTTP port needs of its server. */
 export type HttpHost = Core & { readonly groups: Groups };

@@ -1,6 +1,6 @@
 import type { Interceptor } from '../../server/dispatch/interceptor.ts';
 import type { Core, Feature } from '../../server/feature.ts';
-import type { Groups } from '../../server/groups/groups.ts';
+import type { Groups } from '../sharding/groups.ts';
 import { routeOfCopy } from './admission.ts';
 import { Replication } from './replication.ts';
 

@@ -12,13 +12,13 @@ import type { Uses } from '../../search/contents/uses.ts';
 import { UNKNOWN_INDEX } from '../../search/errors.ts';
 import { INDEX } from '../../search/item-names.ts';
 import { definedAt } from '../../search/unscanned.ts';
-import type { Calls } from '../../server/groups/calls/calls.ts';
-import { holdersOf } from '../../server/groups/cross-group/plan.ts';
-import type { Done } from '../../server/groups/host.ts';
-import type { Requests } from '../../server/groups/requests.ts';
-import type { SlotStore } from '../../server/groups/slot-store.ts';
 import type { OwnCommands } from '../../server/node/own-commands.ts';
 import { otherGroups } from '../../slots/state.ts';
+import type { Calls } from '../sharding/calls/calls.ts';
+import { holdersOf } from '../sharding/cross-group/plan.ts';
+import type { Done } from '../sharding/host.ts';
+import type { Requests } from '../sharding/requests.ts';
+import type { SlotStore } from '../sharding/slot-store.ts';
 import { lifeIn } from './cursors.ts';
 import { mayDelete, type Sweeper, type SweeperHost } from './sweeper.ts';
 

@@ -4,10 +4,10 @@ import { type IndexLife, indexLife, lifeOf } from '../../commands/search/births.
 import type { CursorName, LocalCursors } from '../../commands/search/local-cursors.ts';
 import { ReplyWriter } from '../../resp/encoder.ts';
 import { EncodedReply, ErrorReply, isError, MapReply, type Reply } from '../../resp/reply.ts';
+import { listIn, textIn } from '../../resp/reply-parts.ts';
 import { aggregateReply } from '../../search/aggregate/reply.ts';
 import type { CursorOptions } from '../../search/aggregate/request.ts';
 import { catalogVersion, resolveIndex } from '../../search/catalog.ts';
-import { listIn, textIn } from '../../server/groups/calls/own-commands.ts';
 import type { Shared } from '../../server/node/shared.ts';
 import { decoded } from '../../server/session/decoded.ts';
 

@@ -7,9 +7,9 @@ import {
   KEEP_DOCUMENTS,
 } from '../../commands/search/definition-commands.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { listIn, textIn } from '../../resp/reply-parts.ts';
 import { sortPropertyText } from '../../search/errors.ts';
 import { UNRESTRICTED } from '../../search/request.ts';
-import { listIn, textIn } from '../../server/groups/calls/own-commands.ts';
 import type { Identity } from '../../server/session/own-session.ts';
 import { type Flow, listInResp2 } from './flow.ts';
 

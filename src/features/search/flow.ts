@@ -1,5 +1,5 @@
 import { ProtocolReply, type Reply } from '../../resp/reply.ts';
-import { listIn } from '../../server/groups/calls/own-commands.ts';
+import { listIn } from '../../resp/reply-parts.ts';
 import type { OwnCommands } from '../../server/node/own-commands.ts';
 import type { Identity } from '../../server/session/own-session.ts';
 

@@ -13,10 +13,10 @@ import { indexesOf } from '../../search/contents/indexes.ts';
 import type { SearchIndex } from '../../search/contents/search-index.ts';
 import { EXPIRING } from '../../search/contents/uses.ts';
 import type { Evictor } from '../../server/eviction/evictor.ts';
-import { lockWaitTime } from '../../server/groups/cross-group/lock-queue.ts';
 import type { Shared } from '../../server/node/shared.ts';
 import type { Wait } from '../../server/session/wait.ts';
 import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
+import { lockWaitTime } from '../sharding/cross-group/lock-queue.ts';
 import { isMarking } from './agreement.ts';
 
 /** A search works off a backlog of so many keys itself. With more changed ones, writes wait. */

@@ -1,12 +1,12 @@
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { Core, Feature } from '../../server/feature.ts';
-import { Groups } from '../../server/groups/groups.ts';
-import { recordMoves } from '../../server/status/sharding-status.ts';
-import { Hosting } from '../../server/witness/hosting.ts';
-import { Leftovers } from '../../server/witness/leftovers.ts';
-import { Placement } from '../../server/witness/placement.ts';
-import { SlotReads } from './slot-reads.ts';
-import { SlotRouter } from './slot-router.ts';
+import { Groups } from './groups.ts';
+import { recordMoves } from './moves/timeline.ts';
+import { SlotReads } from './routing/slot-reads.ts';
+import { SlotRouter } from './routing/slot-router.ts';
+import { Hosting } from './witnesses/hosting.ts';
+import { Leftovers } from './witnesses/leftovers.ts';
+import { Placement } from './witnesses/placement.ts';
 
 const BAD_MODE = new ErrorReply('ERR expected CHECK or PLACE');
 

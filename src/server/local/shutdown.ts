@@ -1,4 +1,5 @@
 import { NO_NODE, type NodeId } from '../../base/ids.ts';
+import type { Config } from '../../config/config.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
@@ -231,4 +232,18 @@ export class Shutdown {
 
 function mayHandOver({ isLeader, raft }: Replica): boolean {
   return isLeader && raft.configuration.members.length > 1;
+}
+
+/**
+ * Whether a removed node goes on as an empty server, as in Redis Cluster. Not if it would then found or join
+ * a cluster by itself, or be open because its logins were only in the dataset.
+ */
+export function mayRestartEmpty(
+  { settings, userLines }: Config,
+  access: { readonly isForAll: boolean },
+): boolean {
+  const { clusterEnabled, raftPeers, raftInit, requirepass, aclfile } = settings;
+  const keepsLogins =
+    access.isForAll || requirepass !== '' || aclfile !== '' || userLines.length > 0;
+  return clusterEnabled && raftPeers === '' && !raftInit && keepsLogins;
 }

@@ -10,9 +10,9 @@ import {
   type Reply,
   VerbatimReply,
 } from '../../resp/reply.ts';
+import { textIn } from '../../resp/reply-parts.ts';
 import type { Pause } from '../dispatch/pause.ts';
 import { NO_LEADER } from '../errors.ts';
-import { textIn } from '../groups/calls/own-commands.ts';
 import type { Shared } from '../node/shared.ts';
 import { decoded } from '../session/decoded.ts';
 import type { AllNodes } from './all-nodes.ts';

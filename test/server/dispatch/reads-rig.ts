@@ -1,10 +1,9 @@
 import { Prng } from '../../../src/base/prng.ts';
 import { slotOfCommand } from '../../../src/commands/slots/slot-of.ts';
-import { SlotReads } from '../../../src/features/sharding/slot-reads.ts';
+import { runReadsOf, SlotReads } from '../../../src/features/sharding/routing/slot-reads.ts';
 import { Args } from '../../../src/resp/args.ts';
 import { encodeArgs } from '../../../src/resp/command-encoder.ts';
 import { isError } from '../../../src/resp/reply.ts';
-import { runReadsOf } from '../../../src/server/dispatch/read-slots.ts';
 import { Reads } from '../../../src/server/dispatch/reads.ts';
 import { NOT_RUN_HERE } from '../../../src/server/errors.ts';
 import { REPLY_FROM_ELSEWHERE, REPLY_OF_READ } from '../../../src/server/session/reply-state.ts';

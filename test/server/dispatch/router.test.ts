@@ -2,7 +2,7 @@
 
 import t from 'tap';
 import { NO_NODE } from '../../../src/base/ids.ts';
-import { SlotRouter } from '../../../src/features/sharding/slot-router.ts';
+import { SlotRouter } from '../../../src/features/sharding/routing/slot-router.ts';
 import { Args } from '../../../src/resp/args.ts';
 import { Router } from '../../../src/server/dispatch/router.ts';
 import { EARLIER_COMMANDS } from '../../../src/server/session/wait.ts';

@@ -1,6 +1,6 @@
 import t from 'tap';
+import { LockQueue } from '../../../src/features/sharding/cross-group/lock-queue.ts';
 import { isError } from '../../../src/resp/reply.ts';
-import { LockQueue } from '../../../src/server/groups/cross-group/lock-queue.ts';
 import { threeGroups } from './three-groups.ts';
 
 const LAG = 200;

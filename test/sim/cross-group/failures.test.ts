@@ -1,5 +1,5 @@
 import t from 'tap';
-import { textIn } from '../../../src/server/groups/calls/own-commands.ts';
+import { textIn } from '../../../src/resp/reply-parts.ts';
 import { WITH_ERRORS } from '../standalone/plain-client.ts';
 import { exec, threeGroups } from './three-groups.ts';
 

@@ -1,6 +1,6 @@
 import t from 'tap';
+import { GroupSessions } from '../../../src/features/sharding/keyspace/group-session.ts';
 import { ErrorReply } from '../../../src/resp/reply.ts';
-import { GroupSessions } from '../../../src/server/groups/keyspace/group-session.ts';
 import { WITH_ERRORS } from '../standalone/plain-client.ts';
 import { exec, threeGroups } from './three-groups.ts';
 

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { Intake } from '../../../src/server/groups/moves/intake.ts';
+import { Intake } from '../../../src/features/sharding/moves/intake.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { ShardedCluster } from './sharded-cluster.ts';
 

@@ -1,6 +1,6 @@
 /** The disk is full just when a founder replaces its intent to found a group by the mark of a member. */
 import t from 'tap';
-import { recall } from '../../../src/server/groups/groups-file.ts';
+import { recall } from '../../../src/features/sharding/groups-file.ts';
 import { addressOf, sharded } from './sharded-cluster.ts';
 
 function foundWithFullDisk() {

@@ -1,6 +1,6 @@
+import { answerOfError } from '../../../src/features/sharding/cross-group/caller.ts';
+import { readAtOnce } from '../../../src/features/sharding/cross-group/read-round.ts';
 import { ErrorReply } from '../../../src/resp/reply.ts';
-import { answerOfError } from '../../../src/server/groups/cross-group/caller.ts';
-import { readAtOnce } from '../../../src/server/groups/cross-group/read-round.ts';
 import { Attempt } from '../../../src/slots/commit/attempt.ts';
 import { Ledger } from '../../../src/slots/commit/ledger.ts';
 import { completeDecision, resolveLock } from '../../../src/slots/commit/recovery.ts';

@@ -1,5 +1,5 @@
 import { isError, type Reply } from '../../../resp/reply.ts';
-import { listIn, textIn } from '../../../server/groups/calls/own-commands.ts';
+import { listIn, textIn } from '../../../resp/reply-parts.ts';
 import type { Timer } from '../../../world/world.ts';
 import type { FeedHost } from '../feed/feed-entries.ts';
 import { type Cursor, extentOf, FeedGap } from './cursor.ts';

@@ -3,7 +3,7 @@ import type { Relation } from '../../../commands/feed/ancestry.ts';
 import type { Position } from '../../../commands/feed/position.ts';
 import type { RdbHead } from '../../../redis-files/rdb-writer.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
-import { textIn } from '../../../server/groups/calls/own-commands.ts';
+import { textIn } from '../../../resp/reply-parts.ts';
 import { SLOTS } from '../../../slots/key-slot.ts';
 import { countSlots, normalized, rangeAt } from '../../../slots/ranges.ts';
 import type { Timer } from '../../../world/world.ts';

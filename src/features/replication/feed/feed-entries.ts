@@ -10,10 +10,10 @@ import { hasGroupReplicas, REPLICA_MEMORY } from '../../../keyspace/feed.ts';
 import type { RunningFeed } from '../../../replica/feed/feed.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
-import type { Groups } from '../../../server/groups/groups.ts';
 import type { Shared } from '../../../server/node/shared.ts';
 import { decoded } from '../../../server/session/decoded.ts';
 import { randomDigits } from '../../../world/random-digits.ts';
+import type { Groups } from '../../sharding/groups.ts';
 
 /** After an entry of this node has failed, the next waits so long. */
 const RETRY_MS = 200;

@@ -10,7 +10,7 @@ import { printable } from '../../../redis-files/problem.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp/reply.ts';
 import { NOT_COMMITTED } from '../../../server/errors.ts';
-import { LEADER_CHANGED, OwnProposal } from '../../../server/groups/own-proposal.ts';
+import { LEADER_CHANGED, OwnProposal } from '../../../server/node/own-proposal.ts';
 import type { Address } from '../../../world/world.ts';
 import { FORCE_HINT, promoteAll } from './all-groups/roles.ts';
 import type { FollowHost } from './follow-host.ts';

@@ -1,7 +1,7 @@
 import type { CommandTable } from '../../../commands/command-table.ts';
 import type { ErrorReply } from '../../../resp/reply.ts';
-import type { Groups } from '../../../server/groups/groups.ts';
 import type { Shared } from '../../../server/node/shared.ts';
+import type { Groups } from '../../sharding/groups.ts';
 
 export interface FollowHost extends Shared {
   readonly table: CommandTable;

@@ -8,7 +8,7 @@ import type {
 import { type FollowState, followState, sourceName } from '../../../commands/follow/state.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp/reply.ts';
-import { LEADER_CHANGED } from '../../../server/groups/own-proposal.ts';
+import { LEADER_CHANGED } from '../../../server/node/own-proposal.ts';
 import type { Address } from '../../../world/world.ts';
 import { cutOverAll, followAll, promoteAll } from './all-groups/roles.ts';
 import { spoolPaths } from './backlog.ts';

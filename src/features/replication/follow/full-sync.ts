@@ -11,7 +11,7 @@ import { InputFile } from '../../../redis-files/input.ts';
 import type { Routing } from '../../../redis-files/pieces.ts';
 import { FileProblem, quoted } from '../../../redis-files/problem.ts';
 import type { Replica } from '../../../replica/replica.ts';
-import { holdersOf } from '../../../server/groups/cross-group/plan.ts';
+import { holdersOf } from '../../sharding/cross-group/plan.ts';
 import { coverageFor } from '../cluster/coverage.ts';
 import { feedIds } from '../cluster/cursor.ts';
 import { impliedRelation } from '../cluster/relations.ts';

@@ -2,8 +2,8 @@
 import { fanOut } from '../../../client/fan-out.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
-import { listIn, textIn } from '../../../server/groups/calls/own-commands.ts';
-import { LEADER_CHANGED } from '../../../server/groups/own-proposal.ts';
+import { listIn, textIn } from '../../../resp/reply-parts.ts';
+import { LEADER_CHANGED } from '../../../server/node/own-proposal.ts';
 import type { FollowHost } from './follow-host.ts';
 
 const MAX_SAMPLES = 1000;

@@ -1,8 +1,8 @@
+import { Catalog } from '../../../../src/features/sharding/definitions/recipient.ts';
 import { EMPTY_BYTES } from '../../../../src/keyspace/state.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import type { LogSpace } from '../../../../src/replica/space/log-space.ts';
 import { SNAPSHOTS_FAIL } from '../../../../src/replica/space/verdict.ts';
-import { Catalog } from '../../../../src/server/groups/definitions/recipient.ts';
 import type { Lock } from '../../../../src/slots/commit/ledger.ts';
 import type { Rule } from '../../../../src/slots/placement.ts';
 import { rangeAt } from '../../../../src/slots/ranges.ts';

@@ -1,10 +1,10 @@
 import { LIMITS } from '../../../../src/base/limits.ts';
+import { LockQueue } from '../../../../src/features/sharding/cross-group/lock-queue.ts';
+import { Reruns } from '../../../../src/features/sharding/cross-group/reruns.ts';
 import { ReadableDatabase } from '../../../../src/keyspace/readable-database.ts';
 import { keyBytes } from '../../../../src/keyspace/weight.ts';
 import { Outcomes } from '../../../../src/replica/outcomes/outcomes.ts';
 import { replyBytes } from '../../../../src/resp/encoder.ts';
-import { LockQueue } from '../../../../src/server/groups/cross-group/lock-queue.ts';
-import { Reruns } from '../../../../src/server/groups/cross-group/reruns.ts';
 import { ProxyClient } from '../../../../src/server/proxy/client.ts';
 import { ReplyRoom } from '../../../../src/server/session/reply-room.ts';
 import { Periods } from '../periods.ts';

@@ -1,4 +1,4 @@
-import { otherGroups } from '../../../../src/server/groups/definitions/definitions.ts';
+import { otherGroups } from '../../../../src/slots/state.ts';
 import type { Run } from '../run.ts';
 
 /** Those of the swarm's clients. */

@@ -1,4 +1,6 @@
 /** Bugs that the invariants must catch at once, without the rare faults that would show them to a client. */
+
+import { Caller } from '../../../../src/features/sharding/cross-group/caller.ts';
 import { ReadableDatabase } from '../../../../src/keyspace/readable-database.ts';
 import { Configurations } from '../../../../src/raft/configurations.ts';
 import { Raft } from '../../../../src/raft/raft.ts';
@@ -7,7 +9,6 @@ import { LogStore } from '../../../../src/replica/log-store.ts';
 import { Outcomes } from '../../../../src/replica/outcomes/outcomes.ts';
 import { ReadIndexes } from '../../../../src/replica/reads/read-indexes.ts';
 import { Router } from '../../../../src/server/dispatch/router.ts';
-import { Caller } from '../../../../src/server/groups/cross-group/caller.ts';
 import { ClientQueue } from '../../../../src/server/proxy/client-queue.ts';
 import { Fates } from '../../../../src/server/proxy/fates.ts';
 import { InDoubt } from '../../../../src/server/proxy/in-doubt.ts';

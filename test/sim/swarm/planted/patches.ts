@@ -6,7 +6,7 @@
 /** In the compiled file at this path below `src`, the match of the pattern is replaced. */
 export type Patch = readonly [path: string, pattern: RegExp, replacement: string];
 
-const CROSS_GROUP = 'server/groups/cross-group';
+const CROSS_GROUP = 'features/sharding/cross-group';
 
 /** Puts a statement at the start of a function or method. */
 function atStart(path: string, name: string, statement: string): Patch {
@@ -38,7 +38,7 @@ export const PATCHES: Readonly<Record<string, readonly Patch[]>> = {
   /** A copy of the cluster's files is accepted at new addresses while the original runs. */
   'clone-accepted': [
     atStart('server/node/copies/copy-guard.js', 'check', 'return done(true);'),
-    atStart('server/groups/discovery/originals.js', 'checkServer', 'return done(null);'),
+    atStart('features/sharding/discovery/originals.js', 'checkServer', 'return done(null);'),
   ],
   /** Healthy groups take locks for a deciding group that is down, even for reads. */
   'locks-for-dead-group': [

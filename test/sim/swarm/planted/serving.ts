@@ -1,9 +1,9 @@
 /** Bugs in reads, waits, moves, transactions and witnesses. */
 import { asMonotonicMs } from '../../../../src/base/ids.ts';
 import { GroupFeed } from '../../../../src/features/replication/cluster/group-feed.ts';
+import { OutgoingKeys } from '../../../../src/features/sharding/moves/outgoing-keys.ts';
 import { ReadIndexes } from '../../../../src/replica/reads/read-indexes.ts';
 import { WitnessCompaction } from '../../../../src/replica/witness/compaction.ts';
-import { OutgoingKeys } from '../../../../src/server/groups/moves/outgoing-keys.ts';
 import { Ledger } from '../../../../src/slots/commit/ledger.ts';
 import { SlotView } from '../../../../src/slots/slot-view.ts';
 import type { Listener, ListenerEvents, Network, World } from '../../../../src/world/world.ts';

@@ -7,10 +7,10 @@ import { keysOfCommand } from '../../../../commands/slots/keys-of.ts';
 import type { Scratch } from '../../../../redis-files/scratch.ts';
 import type { Args } from '../../../../resp/args.ts';
 import { encodeArgs, encodeCommand } from '../../../../resp/command-encoder.ts';
-import { holdersOf } from '../../../../server/groups/cross-group/plan.ts';
 import { NO_SLOT } from '../../../../slots/key-slot.ts';
 import { rangeAt } from '../../../../slots/ranges.ts';
 import type { SlotView } from '../../../../slots/slot-view.ts';
+import { holdersOf } from '../../../sharding/cross-group/plan.ts';
 
 /** Commands that do the same key by key: the one for a single key, and its words besides the name. */
 const SPLIT: ReadonlyMap<string, readonly [name: string, words: number]> = new Map([

@@ -5,8 +5,8 @@ import { type GroupFacts, NEW_ATTEMPT } from '../../../../commands/follow/group-
 import type { NewSource } from '../../../../commands/follow/local-following.ts';
 import { inheritedBy, skipsUnsupported, sourceName } from '../../../../commands/follow/state.ts';
 import { ErrorReply, isError, type Reply } from '../../../../resp/reply.ts';
-import { NOTHING } from '../../../../server/groups/cross-group/result.ts';
-import type { Done } from '../../../../server/groups/host.ts';
+import { NOTHING } from '../../../sharding/cross-group/result.ts';
+import type { Done } from '../../../sharding/host.ts';
 import type { FollowHost } from '../follow-host.ts';
 import { type Divide, exchange, refusal } from './exchange.ts';
 import { areInStep } from './standing.ts';

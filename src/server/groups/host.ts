@@ -1,7 +1,0 @@
-import type { Reply } from '../../resp/reply.ts';
-import type { Core } from '../feature.ts';
-
-export type Done = (reply: Reply) => void;
-
-/** What the parts that deal with other groups need of their server. */
-export type GroupsHost = Core;
