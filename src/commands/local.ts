@@ -47,7 +47,8 @@ export interface ModeChoices {
 }
 
 /** The connection that sent the command. */
-export interface LocalSession extends ModeChoices {
+export interface LocalSession extends Omit<ModeChoices, 'isStandalone'> {
+  readonly mode: Pick<ModeChoices, 'isStandalone'>;
   /** Among the sessions of this process. */
   readonly id: number;
   /** As CLIENT ID shows it: unique in the cluster. */

@@ -20,6 +20,7 @@ import { InputFile } from '../redis-files/input.ts';
 import type { Reply } from '../resp/reply.ts';
 import type { Shared } from '../server/node/shared.ts';
 import { Server as BareServer, type ServerSetup } from '../server/server.ts';
+import type { Session } from '../server/session/session.ts';
 import { type Answer, type Question, readQuestionFrame } from '../server/status/questions.ts';
 import { formatRanges, without } from '../slots/ranges.ts';
 import { USUAL_FLAGS } from '../world/service/compiler-flags.ts';
@@ -60,6 +61,7 @@ export class Server extends BareServer {
   }
 }
 
+export const isStandaloneClient = ({ mode }: Session): boolean => mode.seesAllGroups;
 export const ALL_GROUPS = 'all-groups';
 export const COORDINATOR = 'coordinator';
 export const MEASURED_BYTES: number = LIMITS.unmeasuredReplyBytes;

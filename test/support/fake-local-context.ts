@@ -43,7 +43,7 @@ class FakeSession implements LocalSession {
   readonly user = 'default';
   isSecure = false;
   knowsCluster = false;
-  isStandalone = false;
+  mode = { isStandalone: false };
 
   get clientId(): number {
     return this.id;

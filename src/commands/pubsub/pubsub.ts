@@ -39,7 +39,7 @@ function leavesCountToLeader({ node, session }: LocalContext): boolean {
 /** The subscribers of one name; without a name, the number of names. */
 function count(context: LocalContext, kind: SubscriptionKind, name?: string): number {
   const { subscriptions } = context.node;
-  const own = context.session.isStandalone ? null : subscriptions.own(kind);
+  const own = context.session.mode.isStandalone ? null : subscriptions.own(kind);
   if (own !== null) return name === undefined ? own.size : (own.get(name)?.size ?? 0);
   if (leavesCountToLeader(context)) return 0;
   return name === undefined ? subscriptions.nameCount(kind) : subscriptions.count(kind, name);

@@ -166,10 +166,10 @@ export class Dispatcher {
     const { node, held } = this.#host;
     return (
       (isAbove(command, node.level) ? held.forLevelOf(command) : null) ??
-      (session.isStandalone ? this.#waitForOtherNodes(session, command, args) : null) ??
+      (session.mode.isStandalone ? this.#waitForOtherNodes(session, command, args) : null) ??
       (this.pause.isOn ? this.pause.waitFor(session, command, args) : null) ??
       (session.pending > 0 && awaitsEarlier(command) ? EARLIER_COMMANDS : null) ??
-      (session.isStandalone ? this.#catchUp.waitFor(session, command) : null)
+      (session.mode.isStandalone ? this.#catchUp.waitFor(session, command) : null)
     );
   }
 

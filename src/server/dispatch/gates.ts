@@ -108,13 +108,13 @@ function obeysRenames(command: Command, session: Session, facts: GateFacts): Err
 /** The same command without an entry runs where the client is, so the dispatcher would not redirect it. */
 function servesSubscribers(command: Command, session: Session): ErrorReply | null {
   const subscribes = command.kind === 'local' && command.flags.includes('pubsub');
-  return subscribes && !session.isStandalone
+  return subscribes && !session.mode.isStandalone
     ? session.port.subscribersElsewhere(session.isSecure)
     : null;
 }
 
 function clusterEnabled(command: Command, session: Session, facts: GateFacts): ErrorReply | null {
-  if (!session.isStandalone || command.group !== 'cluster' || facts.showsCluster) return null;
+  if (!session.mode.isStandalone || command.group !== 'cluster' || facts.showsCluster) return null;
   return facts.isReader && READ_MODES.has(command.name) ? null : CLUSTER_DISABLED;
 }
 

@@ -8,16 +8,11 @@ export function modesOf(session: Session): number {
   if (remote !== null) return remote.observation;
   const lasting =
     (noTouch ? NO_TOUCH : 0) |
-    (session.isStandalone ? STANDALONE : 0) |
+    (session.mode.isStandalone ? STANDALONE : 0) |
     (session.mode.hidesOutages ? HIDES_OUTAGES : 0);
   if (tracking === null && transaction === null) return lasting;
   const loop = tracking?.options.isNoLoop === true ? NO_LOOP : 0;
   return lasting | loop | (mayCache(session) ? TRACK : 0);
-}
-
-/** Whether the client is one of the standalone port, of this node or of a follower that proxies for it. */
-export function isStandaloneClient({ isStandalone, remote }: Session): boolean {
-  return isStandalone || (remote !== null && (remote.observation & STANDALONE) !== 0);
 }
 
 /** CLIENT commands in a transaction run after it, so it is tracked whole if any step must be. */

@@ -85,7 +85,7 @@ export class ProxyObservation {
 
   /** On the standalone port, proxied commands count in the statistics, unless this node applies them. */
   count({ pending, sentAt }: ProxiedCommand, hasFailed: boolean): void {
-    if (!pending.session.isStandalone) return;
+    if (!pending.session.mode.isStandalone) return;
     this.#host.statistics.observer.ranElsewhere(
       pending.command,
       this.#host.now() - sentAt,

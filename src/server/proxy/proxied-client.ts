@@ -22,7 +22,12 @@ import { ErrorReply } from '../../resp/reply.ts';
 import type { Socket } from '../../world/world.ts';
 import { NOT_RUN_HERE } from '../errors.ts';
 import { MAX_UNREAD_REPLY_BYTES } from '../session/bounds.ts';
-import { type ClientEvent, NO_LOOP, type RemoteClient } from '../session/observation.ts';
+import {
+  type ClientEvent,
+  NO_LOOP,
+  type RemoteClient,
+  STANDALONE,
+} from '../session/observation.ts';
 import type { Session, Transport } from '../session/session.ts';
 import { packEvent } from './events.ts';
 import {
@@ -216,6 +221,7 @@ export class ProxiedClient implements Transport, RemoteClient {
     if (!session.isNode) session.user = user;
     this.header = headerOf(this.#link.from, head);
     this.observation = observation;
+    if (session.mode.seesAllGroups !== ((observation & STANDALONE) !== 0)) session.updateMode();
     this.slowFrom = slowFrom;
     session.db = head.db;
     session.protocol = head.protocol;

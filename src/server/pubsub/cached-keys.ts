@@ -99,6 +99,6 @@ function trim(table: TrackingTable<Session>): void {
   }
 }
 
-function isListed({ isStandalone, tracking, gone }: Session): boolean {
-  return isStandalone && !gone && tracking !== null && tracking.options.redirect !== 0;
+function isListed({ mode, tracking, gone }: Session): boolean {
+  return mode.isStandalone && !gone && tracking !== null && tracking.options.redirect !== 0;
 }

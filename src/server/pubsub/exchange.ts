@@ -304,8 +304,8 @@ export class Exchange implements PubSubEvents {
   /** Disconnects them: only from that do clients learn that they must subscribe anew. */
   #sendElsewhere(): void {
     if (this.elsewhereFor(false) === null) return;
-    for (const { id, isStandalone } of this.subscriptions.sessions())
-      if (!isStandalone) this.#server.clients.kill(id);
+    for (const { id, mode } of this.subscriptions.sessions())
+      if (!mode.isStandalone) this.#server.clients.kill(id);
   }
 
   #tell(report: SubscriberReport): void {

@@ -252,7 +252,7 @@ export class Subscriptions implements LocalSubscriptions {
   }
 }
 
-const isOnMainPort = (session: Session): boolean => !session.isStandalone;
+const isOnMainPort = (session: Session): boolean => !session.mode.isStandalone;
 
 function confirm(session: Session, word: string, name: string | null, count: number): void {
   const reply = new PushReply([word, name, count]);

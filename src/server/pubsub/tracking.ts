@@ -134,8 +134,9 @@ export class Tracking implements LocalTracking, KeyObserver {
     this.#host.observe(true);
     const { changes } = this;
     // A cluster client must not depend on groups whose keys it may never read, so it does not wait.
-    if (!session.isStandalone) changes?.update();
-    if (!options.isBroadcast || !session.isStandalone || changes?.isNeeded !== true) return null;
+    if (!session.mode.isStandalone) changes?.update();
+    if (!options.isBroadcast || !session.mode.isStandalone || changes?.isNeeded !== true)
+      return null;
     return new Postponed((done) =>
       changes.follow((failure) => {
         if (failure !== null && before === null) this.end(session);
@@ -245,7 +246,8 @@ export class Tracking implements LocalTracking, KeyObserver {
       if (!this.#readsElsewhere(session) || session.id === silentWriter) continue;
       if (keys === null) this.#tell(session, null);
       for (const key of keys ?? [])
-        if (session.isStandalone || rules?.isPlacedAutomatically(key)) this.#note(session, key);
+        if (session.mode.isStandalone || rules?.isPlacedAutomatically(key))
+          this.#note(session, key);
     }
     this.#sendNews();
   }
@@ -259,8 +261,8 @@ export class Tracking implements LocalTracking, KeyObserver {
   }
 
   /** Whether the client may get keys of other groups. The main port proxies those of automatic rules. */
-  #readsElsewhere({ isStandalone }: Session): boolean {
-    return isStandalone || this.#host.placementRules()?.hasAutomatic === true;
+  #readsElsewhere({ mode }: Session): boolean {
+    return mode.isStandalone || this.#host.placementRules()?.hasAutomatic === true;
   }
 
   /** The prefixes that such clients track. */

@@ -1,8 +1,13 @@
 import type { ModeChoices } from '../../commands/local.ts';
 import type { Settings } from '../../config/settings.ts';
+import { STANDALONE } from './observation.ts';
 
 /** How this node serves a connection. It is computed again when a setting or a client's choice changes. */
 export interface ClientMode {
+  /** The client is connected to this node's standalone port, and takes the cluster for one Redis. */
+  readonly isStandalone: boolean;
+  /** A command about all keys means all groups: the client uses the standalone port, here or elsewhere. */
+  readonly seesAllGroups: boolean;
   /** The commands that a follower proxies. It redirects the others. */
   readonly proxies: 'all' | 'reads' | 'keyless';
   /** The client expects the keys of every group at this node. */
@@ -18,53 +23,45 @@ export type ModeSettings = Pick<
   'raftFollowerProxy' | 'raftFollowerReads' | 'raftSentinelPort' | 'raftReader'
 >;
 
-interface Client extends ModeChoices {
+interface Client extends Omit<ModeChoices, 'isStandalone'> {
   readonly transport: { readonly kind: 'socket' | 'proxy' | 'own' };
+  readonly remote: { readonly observation: number } | null;
   readonly tracking: object | null;
   readonly wantsErrors: boolean;
 }
 
-const ONE_SERVER: ClientMode = {
-  proxies: 'all',
-  crossesGroups: true,
-  expectsLeader: false,
-  hidesOutages: false,
-};
-const ONE_REDIS: ClientMode = { ...ONE_SERVER, hidesOutages: true };
-/** The client's own node decides where its commands go. */
-const PROXIED: ClientMode = {
-  proxies: 'keyless',
-  crossesGroups: false,
-  expectsLeader: false,
-  hidesOutages: false,
-};
-
-/** `isHoldChosen`: the operator has set `raft.election-hold`, and so wants errors after that time. */
-export function modeOf(client: Client, settings: ModeSettings, isHoldChosen = false): ClientMode {
-  const { transport, isStandalone, knowsCluster, readOnly, tracking } = client;
-  if (transport.kind === 'proxy') return PROXIED;
-  if (transport.kind === 'own') return ONE_SERVER;
-  if (isStandalone) return client.wantsErrors || isHoldChosen ? ONE_SERVER : ONE_REDIS;
-  const expectsLeader = !knowsCluster && !readOnly;
-  // Only the standalone port tracks keys across groups.
-  if (settings.raftFollowerProxy)
-    return {
-      proxies: 'all',
-      crossesGroups: expectsLeader && tracking === null,
-      expectsLeader,
-      hidesOutages: false,
-    };
-  // Programs that know Sentinel send reads to followers, and do not understand MOVED.
-  const servesReads =
-    settings.raftFollowerReads ||
-    settings.raftReader ||
-    (settings.raftSentinelPort > 0 && !knowsCluster);
+/** `isHoldChosen` says that the operator has set `raft.election-hold`, and so wants errors after that. */
+export function modeOf(
+  client: Client,
+  settings: ModeSettings,
+  isStandalone = false,
+  isHoldChosen = false,
+): ClientMode {
+  const { transport, remote, knowsCluster, readOnly, tracking } = client;
+  const isOnMainPort = transport.kind === 'socket' && !isStandalone;
+  const seesOneServer = isStandalone || transport.kind === 'own';
+  const expectsLeader = isOnMainPort && !knowsCluster && !readOnly;
+  // For another node's client, that node has decided already where its commands go.
+  const proxies = isOnMainPort ? proxiedOnMainPort(client, settings) : 'keyless';
   return {
-    proxies: servesReads ? 'reads' : 'keyless',
-    crossesGroups: false,
+    isStandalone,
+    seesAllGroups: isStandalone || ((remote?.observation ?? 0) & STANDALONE) !== 0,
+    proxies: seesOneServer ? 'all' : proxies,
+    // Only the standalone port tracks keys across groups.
+    crossesGroups: seesOneServer || (proxies === 'all' && expectsLeader && tracking === null),
     expectsLeader,
-    hidesOutages: false,
+    hidesOutages: isStandalone && !client.wantsErrors && !isHoldChosen,
   };
+}
+
+function proxiedOnMainPort(
+  { knowsCluster }: Client,
+  settings: ModeSettings,
+): ClientMode['proxies'] {
+  if (settings.raftFollowerProxy) return 'all';
+  // Programs that know Sentinel send reads to followers, and do not understand MOVED.
+  const mayUseSentinel = settings.raftSentinelPort > 0 && !knowsCluster;
+  return settings.raftFollowerReads || settings.raftReader || mayUseSentinel ? 'reads' : 'keyless';
 }
 
 /** Whether any plain client of this node can have a mode that proxies all its commands. */

@@ -5,6 +5,7 @@ import { ReplyWriter, replyBytes } from '../../resp/encoder.ts';
 import { EncodedReply, type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { NOT_COMMITTED } from '../errors.ts';
 import { MAX_PENDING_COMMANDS, MAX_RELAYED_COMMANDS, MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
+import type { ClientMode } from './mode.ts';
 import { NOTHING } from './placeholder.ts';
 import type { Receiver } from './receiver.ts';
 import { ReplyQueue } from './reply-queue.ts';
@@ -29,8 +30,7 @@ interface Queued {
 /** Whom the replies are for. */
 interface Addressee {
   readonly clientId: number;
-  readonly isStandalone: boolean;
-  readonly mode: { readonly hidesOutages: boolean };
+  readonly mode: ClientMode;
   readonly isNode: boolean;
   readonly noEvict: boolean;
   readonly lastCommand: string;
@@ -190,9 +190,9 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
     if (this.client.gone) return;
     this.replyKind = kind;
     if (typeof reply === 'object' && isError(reply)) {
-      if (this.client.isStandalone) reply = standaloneError(reply, this.client.lastCommand);
+      if (this.client.mode.isStandalone) reply = standaloneError(reply, this.client.lastCommand);
       this.#host.countError(reply);
-    } else if (this.client.isStandalone && reply instanceof EncodedReply)
+    } else if (this.client.mode.isStandalone && reply instanceof EncodedReply)
       reply = standaloneReply(reply, this.client.lastCommand);
     const { length } = this.out;
     try {

@@ -73,7 +73,6 @@ export class Session implements LocalSession {
   passwordHash = '';
   isSecure = false;
   readonly knowsCluster: boolean = false;
-  readonly isStandalone: boolean = false;
   /** It is an operator's tool, which is told of an outage even on the standalone port. */
   readonly wantsErrors: boolean = false;
   isNode = false;
@@ -135,12 +134,13 @@ export class Session implements LocalSession {
   }
 
   /** The only way to change what the mode depends on. Without `changes`, a setting has changed. */
-  updateMode(
-    changes?: Partial<ModeChoices & Pick<Session, 'tracking' | 'wantsErrors'>>,
-  ): ClientMode {
+  updateMode({
+    isStandalone = this.mode.isStandalone,
+    ...changes
+  }: Partial<ModeChoices & Pick<Session, 'tracking' | 'wantsErrors'>> = {}): ClientMode {
     Object.assign(this, changes);
-    const isHoldChosen = this.isStandalone && this.host.config.isChosen('raft.election-hold');
-    this.mode = modeOf(this, this.host.settings, isHoldChosen);
+    const isHoldChosen = isStandalone && this.host.config.isChosen('raft.election-hold');
+    this.mode = modeOf(this, this.host.settings, isStandalone, isHoldChosen);
     return this.mode;
   }
 

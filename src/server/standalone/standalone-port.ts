@@ -77,7 +77,7 @@ export class StandalonePort implements PortHandler {
   }
 
   localContext(session: Session): CommandContext {
-    if (!session.isStandalone) return this.#main.localContext(session);
+    if (!session.mode.isStandalone) return this.#main.localContext(session);
     return new ServerContext(this.#services, session, false);
   }
 

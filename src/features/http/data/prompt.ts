@@ -78,7 +78,7 @@ function linesOf(request: DataRequest): Line[] {
 export function* runPrompt(request: DataRequest): Dialogue<PromptView> {
   const { connection } = request;
   const { session } = connection;
-  const isStandalone = session?.isStandalone === true;
+  const isStandalone = session?.mode.isStandalone === true;
   const replies: PromptView['replies'][number][] = [];
   let room = MAX_OUTPUT;
   let hasStopped = false;

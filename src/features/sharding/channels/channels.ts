@@ -63,7 +63,7 @@ export class Channels {
     if (this.#wasRelayed && !isRelayed && this.#streams.size > 0)
       this.#host.pubsub.disconnect(
         'the feature level has risen',
-        (session) => !session.isStandalone,
+        (session) => !session.mode.isStandalone,
       );
     this.#wasRelayed = isRelayed;
   }
@@ -154,7 +154,7 @@ export class Channels {
     const { view } = this.#parts.store;
     if (view === null) return null;
     const isServed = this.#host.node.replica !== null && this.#parts.policy.isPlain(session);
-    if (isServed && session.isStandalone) return null;
+    if (isServed && session.mode.isStandalone) return null;
     return slotRefusal(view, session, names.map(slotOfKey), isServed);
   }
 }

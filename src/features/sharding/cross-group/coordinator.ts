@@ -8,7 +8,6 @@ import type { Args } from '../../../resp/args.ts';
 import { isError, OK, type Reply } from '../../../resp/reply.ts';
 import { indexesOf } from '../../../search/contents/indexes.ts';
 import { isFullText } from '../../../search/text/text-index.ts';
-import { isStandaloneClient } from '../../../server/observe/client-modes.ts';
 import type {
   ClientQueue,
   Destination,
@@ -131,7 +130,7 @@ export class Coordinator implements Cluster, Destination {
     // Cluster clients expect any node to search all groups.
     const isSearch =
       kind === 'socket' && command?.kind === 'read' && command.usesIndex === 'contents';
-    if (!isStandaloneClient(session) && kind !== 'own' && !isSearch) return false;
+    if (!session.mode.seesAllGroups && kind !== 'own' && !isSearch) return false;
     const { store } = this.#others;
     return (this.#host.node.level > SECOND_LEVEL || store.isAwaited) && !store.isApart;
   }

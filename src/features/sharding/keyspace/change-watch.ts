@@ -64,7 +64,7 @@ interface Waiter {
   readonly done: (failure: ErrorReply | null) => void;
 }
 
-const isStandalone = (session: Session): boolean => session.isStandalone;
+const isStandalone = (session: Session): boolean => session.mode.isStandalone;
 
 /**
  * With a standalone port, a node keeps its proxy links to all other groups open, and hears over them what its

@@ -119,7 +119,7 @@ export class Batch {
     host.pubsub.tracking.hasReadElsewhere(pending, host.table, body);
     // This node counts the steps that it runs itself.
     const runsOwnPart = this.#first.isWrite || host.node.replica?.isLeader === true;
-    if (session.isStandalone && !(runsOwnPart && (slot < 0 || cluster.view.serves(slot))))
+    if (session.mode.isStandalone && !(runsOwnPart && (slot < 0 || cluster.view.serves(slot))))
       host.statistics.observer.ranElsewhere(command, took, hasFailed);
   }
 }

@@ -128,7 +128,7 @@ function slotsOf({ table, view }: StretchContext, proxied: ProxiedCommand): numb
     for (const other of own) slots.push(other);
   }
   // The main port refuses keys of several slots, also if a placement rule has changed meanwhile.
-  const isAllowed = proxied.client.isStandalone || slots.every((other) => other === slots[0]);
+  const isAllowed = proxied.client.mode.isStandalone || slots.every((other) => other === slots[0]);
   return isAllowed && slots.length > 0 ? slots : null;
 }
 

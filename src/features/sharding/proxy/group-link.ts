@@ -146,7 +146,7 @@ export class GroupLink extends Link {
     assert(this.isReady, 'nothing is sent before the outcomes of earlier connections are known');
     const { pending, body, isWrite, client, sentAt: now } = command;
     const { user, db, protocol } = pending;
-    const isObserved = client.isStandalone || client.tracking !== null;
+    const isObserved = client.mode.isStandalone || client.tracking !== null;
     const observation = isObserved ? pending.observation & OF_CLIENT : 0;
     // The leader tracks keys for a session, and names it in what it reports.
     const session = observation === 0 || client.gone ? pending.session : client;

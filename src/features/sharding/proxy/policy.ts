@@ -89,7 +89,7 @@ export class ForwardingPolicy implements SlotRouting {
 
   /** The coordinator has its own flushes. */
   #isForAllGroups({ slot, session, command }: PendingReply): boolean {
-    if (slot !== NO_SLOT || !session.isStandalone) return false;
+    if (slot !== NO_SLOT || !session.mode.isStandalone) return false;
     return policyOf(command) !== null && !this.#store.isApart;
   }
 

@@ -8,7 +8,6 @@ import { slotScan } from '../../../commands/slots/slot-scan.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { ErrorReply } from '../../../resp/reply.ts';
 import { decodeCommand } from '../../../server/observe/carried.ts';
-import { isStandaloneClient } from '../../../server/observe/client-modes.ts';
 import type { PendingReply } from '../../../server/session/session.ts';
 import type { Lock } from '../../../slots/commit/ledger.ts';
 import { NO_SLOT, SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
@@ -34,7 +33,7 @@ export function findSlot(table: CommandTable, slots: SlotView, read: PendingRepl
     const args = decodeCommand(sent);
     // It arrived when one group had all keys, so nobody has checked which ones it may use.
     const mayUseAnyKey =
-      read.slot === NO_SLOT && isStandaloneClient(read.session) && hasUndeclaredKeys(command, args);
+      read.slot === NO_SLOT && read.session.mode.seesAllGroups && hasUndeclaredKeys(command, args);
     read.slot = mayUseAnyKey ? SEVERAL_SLOTS : slotOfCommand(table, command, args, slots, db);
   }
   // Without its arguments, only its first key is known.
@@ -51,8 +50,8 @@ export function findSlot(table: CommandTable, slots: SlotView, read: PendingRepl
 export function needsAllSlots({ slot, predatesSlots, session, command }: PendingReply): boolean {
   if (predatesSlots || slot === SEVERAL_SLOTS) return true;
   if (command.kind === 'read' && command.usesIndex === 'contents')
-    return isStandaloneClient(session);
-  return slot === NO_SLOT && isStandaloneClient(session) && policyOf(command) !== null;
+    return session.mode.seesAllGroups;
+  return slot === NO_SLOT && session.mode.seesAllGroups && policyOf(command) !== null;
 }
 
 /** Why this group's data cannot answer a read now, whatever held when it arrived; null: it can. */
@@ -65,7 +64,7 @@ export function slotRefusal(
   const { slot, predatesSlots, session } = read;
   if (needsAllSlots(read)) {
     if (slots.servesAll) return null;
-    return predatesSlots || isStandaloneClient(session) ? SLOTS_CHANGED : CROSS_SLOT;
+    return predatesSlots || session.mode.seesAllGroups ? SLOTS_CHANGED : CROSS_SLOT;
   }
   if (slot === NO_SLOT) return null;
   if (!slots.serves(slot)) return movedTo(slots, slot, session.isSecure);

@@ -15,7 +15,6 @@ import type { Route } from '../../../server/dispatch/route.ts';
 import { PROXY } from '../../../server/dispatch/route.ts';
 import type { Task } from '../../../server/dispatch/task.ts';
 import type { Node } from '../../../server/node/node.ts';
-import { isStandaloneClient } from '../../../server/observe/client-modes.ts';
 import type { Session } from '../../../server/session/session.ts';
 import { NO_SLOT, SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
@@ -73,9 +72,9 @@ export function routeBySlot(
       session.proxied?.isIdle === false
     )
       return PROXY;
-    if (session.isStandalone) return toAllGroups(groups, replica, task);
+    if (session.mode.isStandalone) return toAllGroups(groups, replica, task);
     // Its node has yet to learn that the group is sharded.
-    const isMisled = isStandaloneClient(session) && policyOf(command) !== null;
+    const isMisled = session.mode.seesAllGroups && policyOf(command) !== null;
     return isMisled && !(slots.servesAll && groups.store.isApart) ? BOUNCE : null;
   }
   const isOpen = slots.serves(slot) && !groups.moves.holds(slot);
@@ -143,7 +142,7 @@ export function needsAllGroups(
   session: Session,
   command: DataCommand | LocalCommand,
 ): boolean {
-  if (!session.isStandalone || command.kind === 'local' || isPlain(command)) return false;
+  if (!session.mode.isStandalone || command.kind === 'local' || isPlain(command)) return false;
   // A new member is at level 1 until it applies the log, and cannot tell its leader the client's port.
   const isNew = !store.hasCaughtUp && node.level === FIRST_LEVEL;
   if (policyOf(command) === null && command.usesIndex !== 'contents') return isNew;
@@ -177,8 +176,9 @@ export function replyOfGuest(
   const view = groups.shownView();
   if (view === null || command.kind === 'local') return undefined;
   const slot = slotOfKeys(command, args, view, session.db);
-  if (slot === NO_SLOT) return session.isStandalone ? undefined : EMPTY_SERVER.get(command.name);
-  if (view.state.groups.length === 1 || (slot === SEVERAL_SLOTS && session.isStandalone))
+  if (slot === NO_SLOT)
+    return session.mode.isStandalone ? undefined : EMPTY_SERVER.get(command.name);
+  if (view.state.groups.length === 1 || (slot === SEVERAL_SLOTS && session.mode.isStandalone))
     return undefined;
   return slot === SEVERAL_SLOTS ? CROSS_SLOT : movedTo(view, slot, session.isSecure);
 }
@@ -202,7 +202,7 @@ export function refuseQueued(
     return groups.store.hasCaughtUp && !groups.crossGroup.rejoins(session, command, args)
       ? CROSS_SLOT
       : null;
-  if (session.isStandalone && slot === NO_SLOT && !slots.servesAll) {
+  if (session.mode.isStandalone && slot === NO_SLOT && !slots.servesAll) {
     if (policyOf(command) !== null) return ALL_KEYS_IN_TRANSACTION;
     return keylessScriptRefusal(keyspace, command, args);
   }

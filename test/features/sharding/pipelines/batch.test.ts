@@ -158,7 +158,7 @@ t.test('a standalone node counts the commands that it does not run itself', asyn
   t.equal(counted(reads, false), 'get ttl strlen mget');
   t.equal(counted(reads, true), 'get strlen');
   t.equal(counted([...reads, 'DECR b'], false), 'get strlen');
-  t.equal(counted(READS, false, newSession({ isStandalone: false })), '');
+  t.equal(counted(READS, false, newSession({ mode: { crossesGroups: true } })), '');
 });
 
 t.test('slot 0 of another group is counted like any other', async (t) => {

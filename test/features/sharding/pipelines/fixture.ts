@@ -18,7 +18,7 @@ let sessions = 0;
 
 /** A client of the standalone port. */
 export function newSession(fields = {}) {
-  const usual = { isStandalone: true, tracking: null, mode: { crossesGroups: true } };
+  const usual = { tracking: null, mode: { isStandalone: true, crossesGroups: true } };
   return { id: ++sessions, transport: { kind: 'socket' }, ...usual, ...fields };
 }
 

@@ -192,7 +192,7 @@ t.test('an EXEC joins if all its commands could, and it watches nothing', async 
 });
 
 t.test('the main port joins only commands of one slot', async (t) => {
-  const onMainPort = (line) => joins(line, newSession({ isStandalone: false }));
+  const onMainPort = (line) => joins(line, newSession({ mode: { crossesGroups: true } }));
   t.same(['MGET {a}1 {a}2', 'MGET c g'].map(onMainPort), [true, false]);
 });
 

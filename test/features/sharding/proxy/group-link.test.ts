@@ -129,7 +129,7 @@ t.test('the user is named when it changes', async (t) => {
 
 t.test('a new connection inherits no user, modes or unsent commands', async (t) => {
   const rig = opened();
-  rig.session.isStandalone = true;
+  rig.session.mode.isStandalone = true;
   const send = (line) => rig.send(line, { user: 'ann', observation: TRACK });
   send('get a');
   rig.reconnect().ready();

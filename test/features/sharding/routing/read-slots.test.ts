@@ -11,7 +11,7 @@ import { TABLE } from '../../../server/proxy/commands.ts';
 import { held } from '../../../slots/fixture.ts';
 
 const MOVED = 'MOVED 15495 a:1';
-const STANDALONE = { isStandalone: true };
+const STANDALONE = { mode: { isStandalone: true, seesAllGroups: true } };
 /** A rule that keeps all keys of database 0 in the slot of `a`. */
 const RULES = { placement: { version: 1, rules: [{ db: 0, slot: 15495 }] } };
 const SCRIPT = 'eval_ro return 1 b';
