@@ -11,19 +11,20 @@ const CLUSTER_DISABLED = new ErrorReply('ERR This instance has cluster support d
 
 const READ_MODES: ReadonlySet<string> = new Set(['readonly', 'readwrite']);
 
-const AFFECT_CLIENTS: ReadonlySet<string> = new Set([
+const AWAIT_EARLIER: ReadonlySet<string> = new Set([
   'client|pause',
   'client|unblock',
   'client|kill',
+  'ft.cursor|read',
 ]);
 
-/** What gates may know besides the command and its session. */
+/** What the gates know of this node. `facts.ts` computes it. */
 export interface GateFacts {
   /** A leader is known, or was until a moment ago. */
   readonly clusterIsHealthy: boolean;
-  /** Why commands that may add data are refused, for lack of memory or disk space; null: they are not. */
+  /** The error for commands that may add data, while memory or disk space is short. */
   readonly growthRefusal: ErrorReply | null;
-  /** Why this node, as leader, accepts no new entries; null: it does. */
+  /** The error for all writes, while this leader cannot append entries. */
   readonly logRefusal: ErrorReply | null;
   /** This node leads with fewer followers than `min-replicas-to-write`. */
   readonly lacksReplicas: boolean;
@@ -35,92 +36,14 @@ export interface GateFacts {
   readonly areAllGroupsFull: boolean;
   /** The standalone port answers CLUSTER, so that cluster clients can begin at the URL of `start()`. */
   readonly showsCluster: boolean;
-  /** Local reads are what a reader is for, so its standalone port accepts READONLY. */
+  /** This node is a reader. It exists for local reads, so its standalone port accepts READONLY. */
   readonly isReader: boolean;
-  readonly access: {
-    /** Why the client's user may not run this; null: it may. */
-    refuse(session: Session, command: Command, args: Args): ErrorReply | null;
-  };
-}
-
-// A gate returns null if the command passes. Gates read flags, and names only where no flag fits.
-
-function authenticated(command: Command, session: Session): ErrorReply | null {
-  if (session.authenticated || command.flags.includes('no_auth')) return null;
-  const { port } = session;
-  return port.answersStrangers && port.isPublic(command) ? null : refuseStranger(session, NOAUTH);
-}
-
-/** In RESP2 its client could not tell replies from messages. */
-function notListening(command: Command, session: Session): ErrorReply | null {
-  if (session.subscriptions === null || session.protocol === 3) return null;
-  if (command.isForSubscribers === true) return null;
-  return new ErrorReply(
-    `ERR Can't execute '${command.name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET ` +
-      'are allowed in this context',
-  );
-}
-
-/** Nodes must reach each other, and an operator must be able to help, however many clients there are. */
-function enoughRoom(command: Command, session: Session): ErrorReply | null {
-  if (!session.isSurplus) return null;
-  if (command.flags.includes('admin') || command.flags.includes('no_auth')) return null;
-  // INFO and CLUSTER show what is wrong.
-  if (command.kind === 'local' && !command.flags.includes('fast')) return null;
-  session.closeAfterReply();
-  return MAX_CLIENTS;
-}
-
-function enoughMemory(command: Command, facts: GateFacts): ErrorReply | null {
-  return command.flags.includes('denyoom') ? facts.growthRefusal : null;
-}
-
-/** Why the log does not take this command's entry; null: it does. */
-export function logRefusalOf(command: Command, { logRefusal }: GateFacts): ErrorReply | null {
-  return logRefusal !== null && command.twoPhase?.releasesLocks
-    ? forBookkeeping(logRefusal)
-    : logRefusal;
-}
-
-/** Commands without the `write` flag may also append entries: the dispatcher checks again for those. */
-function enoughDisk(command: Command, facts: GateFacts): ErrorReply | null {
-  return command.flags.includes('write')
-    ? (logRefusalOf(command, facts) ?? enoughReplicas(command, facts))
-    : null;
-}
-
-/** Transactions and scripts are checked at admission; other internal commands are no client's writes. */
-function enoughReplicas(command: Command, facts: GateFacts): ErrorReply | null {
-  return facts.lacksReplicas && !facts.isInternal(command) ? NO_REPLICAS : null;
-}
-
-function obeysRenames(command: Command, session: Session, facts: GateFacts): ErrorReply | null {
-  if (
-    command.group !== 'scripting' ||
-    command.kind === 'local' ||
-    command.kind === 'container' ||
-    command.runsOthers !== true
-  )
-    return null;
-  return facts.scriptPolicy.refusal(!session.readOnly && session.transaction === null);
-}
-
-/** The same command without an entry runs where the client is, so the dispatcher would not redirect it. */
-function servesSubscribers(command: Command, session: Session): ErrorReply | null {
-  const subscribes = command.kind === 'local' && command.flags.includes('pubsub');
-  return subscribes && !session.mode.isStandalone
-    ? session.port.subscribersElsewhere(session.isSecure)
-    : null;
-}
-
-function clusterEnabled(command: Command, session: Session, facts: GateFacts): ErrorReply | null {
-  if (!session.mode.isStandalone || command.group !== 'cluster' || facts.showsCluster) return null;
-  return facts.isReader && READ_MODES.has(command.name) ? null : CLUSTER_DISABLED;
+  readonly access: { refuse(session: Session, command: Command, args: Args): ErrorReply | null };
 }
 
 /**
- * In this order, after lookup and the arity check, before the arguments are parsed. Leadership is
- * checked last, by the dispatcher, because the result may be to wait.
+ * Returns why a command is refused before its arguments are parsed, or null. The gates are calls and not a
+ * list, because V8 inlines only a call that always goes to the same function.
  */
 export function allGates(
   command: Command,
@@ -128,60 +51,95 @@ export function allGates(
   facts: GateFacts,
   args: Args,
 ): ErrorReply | null {
-  // Not a list: V8 inlines only calls that always go to the same function.
   return (
-    mayEnter(command, session) ??
+    checkLogin(command, session) ??
     facts.access.refuse(session, command, args) ??
-    canBeServed(command, session, facts, args)
+    checkMode(command, session, facts) ??
+    checkResources(command, session, facts, args)
   );
 }
 
-/** For internal commands, each of which stands for one that the client's user may run. */
+/** An internal command stands for a client's, whose permissions have been checked already. */
 export function internalGates(
   command: Command,
   session: Session,
   facts: GateFacts,
 ): ErrorReply | null {
-  return mayEnter(command, session) ?? canBeServed(command, session, facts);
-}
-
-function mayEnter(command: Command, session: Session): ErrorReply | null {
-  return enoughRoom(command, session) ?? authenticated(command, session);
-}
-
-/** What this group lacks does not concern a command that only passes through its node. */
-function mayWrite(
-  command: Command,
-  session: Session,
-  facts: GateFacts,
-  args?: Args,
-): ErrorReply | null {
-  const refusal = enoughMemory(command, facts) ?? enoughDisk(command, facts);
-  if (refusal === null || refusal === MEMORY_FULL || args === undefined) return refusal;
-  return facts.isForOtherGroups(command, session, args) && !facts.areAllGroupsFull ? null : refusal;
-}
-
-function canBeServed(
-  command: Command,
-  session: Session,
-  facts: GateFacts,
-  args?: Args,
-): ErrorReply | null {
   return (
-    notListening(command, session) ??
-    servesSubscribers(command, session) ??
-    clusterEnabled(command, session, facts) ??
-    obeysRenames(command, session, facts) ??
-    (command.kind === 'read' ? null : mayWrite(command, session, facts, args))
+    checkLogin(command, session) ??
+    checkMode(command, session, facts) ??
+    checkResources(command, session, facts)
   );
 }
 
+function checkLogin(command: Command, session: Session): ErrorReply | null {
+  if (session.isSurplus && !passesMaxClients(command)) {
+    session.closeAfterReply();
+    return MAX_CLIENTS;
+  }
+  if (session.authenticated || command.flags.includes('no_auth')) return null;
+  const { port } = session;
+  return port.answersStrangers && port.isPublic(command) ? null : refuseStranger(session, NOAUTH);
+}
+
+/** Beyond `maxclients`, nodes must still connect, and an operator must be able to use INFO and to act. */
+function passesMaxClients({ kind, flags }: Command): boolean {
+  if (flags.includes('admin') || flags.includes('no_auth')) return true;
+  return kind === 'local' && !flags.includes('fast');
+}
+
+/** Checks that this kind of connection may send the command now. */
+function checkMode(command: Command, session: Session, facts: GateFacts): ErrorReply | null {
+  // In RESP2 a subscriber could not tell replies from messages.
+  if (session.subscriptions !== null && session.protocol === 2 && !command.isForSubscribers) {
+    return new ErrorReply(
+      `ERR Can't execute '${command.name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET ` +
+        'are allowed in this context',
+    );
+  }
+  if (command.group === 'scripting' && command.kind !== 'local' && command.kind !== 'container') {
+    // A script could call a command that this node has renamed, unless the log has the same renames.
+    const canWait = !session.readOnly && session.transaction === null;
+    return command.runsOthers === true ? facts.scriptPolicy.refusal(canWait) : null;
+  }
+  if (!session.mode.isStandalone) {
+    // A subscription is a local command, which the router would never redirect.
+    const subscribes = command.kind === 'local' && command.flags.includes('pubsub');
+    return subscribes ? session.port.subscribersElsewhere(session.isSecure) : null;
+  }
+  if (command.group !== 'cluster' || facts.showsCluster) return null;
+  return facts.isReader && READ_MODES.has(command.name) ? null : CLUSTER_DISABLED;
+}
+
+/** Checks memory, disk space and replicas. `writes.ts` checks again just before it appends. */
+function checkResources(
+  command: Command,
+  session: Session,
+  facts: GateFacts,
+  args?: Args,
+): ErrorReply | null {
+  if (command.kind === 'read') return null;
+  let refusal = command.flags.includes('denyoom') ? facts.growthRefusal : null;
+  if (refusal === null && command.flags.includes('write')) {
+    refusal = logRefusalOf(command, facts);
+    // An internal command is no client's write, or carries writes that are checked one by one.
+    refusal ??= facts.lacksReplicas && !facts.isInternal(command) ? NO_REPLICAS : null;
+  }
+  if (refusal === null || refusal === MEMORY_FULL || args === undefined) return refusal;
+  // What this group lacks does not concern a command that only passes through its node.
+  return facts.isForOtherGroups(command, session, args) && !facts.areAllGroupsFull ? null : refusal;
+}
+
+/** Returns why the log does not take this command's entry, or null. */
+export function logRefusalOf(command: Command, { logRefusal }: GateFacts): ErrorReply | null {
+  return logRefusal && command.twoPhase?.releasesLocks ? forBookkeeping(logRefusal) : logRefusal;
+}
+
 /**
- * INFO, MIGRATE, SUBSCRIBE and their kin must see, and must not affect, what precedes them in a pipeline.
- * SHUTDOWN, which has `no_multi`, must work even after a command that is stuck.
+ * Whether a local command waits for the commands before it in a pipeline. INFO, MIGRATE or SUBSCRIBE must
+ * see their effects, and must not affect them. SHUTDOWN, which has `no_multi`, must pass one that is stuck.
  */
 export function awaitsEarlier({ name, group, flags }: Command): boolean {
-  if (flags.includes('write') || group === 'pubsub' || AFFECT_CLIENTS.has(name)) return true;
-  if (name === 'ft.cursor|read') return true;
+  if (flags.includes('write') || group === 'pubsub' || AWAIT_EARLIER.has(name)) return true;
   return group === 'server' && !flags.includes('fast') && !flags.includes('no_multi');
 }

@@ -1,7 +1,7 @@
 import { publish, spublish } from '../../commands/pubsub/publish.ts';
 import type { Args } from '../../resp/args.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
-import { type ErrorReply, isError } from '../../resp/reply.ts';
+import { isError } from '../../resp/reply.ts';
 import { NO_SLOT } from '../../slots/key-slot.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
@@ -10,18 +10,18 @@ import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import { PendingReply, type Session } from '../session/session.ts';
 import type { Task } from './task.ts';
 
-interface TaskMakerHost extends Pick<Shared, 'node' | 'settings' | 'time' | 'services'> {
-  now(): number;
-  readonly statistics: Pick<Shared['statistics'], 'observer'>;
-  readonly pubsub: Pick<Exchange, 'usesLog'>;
-  onBug(command: string, error: unknown): ErrorReply;
-}
+type Parts = Pick<
+  Shared,
+  'node' | 'settings' | 'services' | 'statistics' | 'time' | 'now' | 'onBug'
+> & {
+  readonly pubsub: Exchange;
+};
 
-/** Describes a dataset command for the router, and makes the place of its reply. */
+/** Describes a dataset command for the router, and creates the object that awaits its reply. */
 export class TaskMaker {
-  readonly #host: TaskMakerHost;
+  readonly #host: Parts;
 
-  constructor(host: TaskMakerHost) {
+  constructor(host: Parts) {
     this.#host = host;
   }
 
@@ -38,18 +38,12 @@ export class TaskMaker {
       const request = this.parse(command, args);
       waits = !isError(request) && command.blocking.waits(request);
     }
-    // With an origin a message is an entry, so that the log tells whether it was published.
-    const isRead = command.kind === 'read' && !waits && (remote === null || remote.header === null);
     const slot = this.#slotOf(session, command, args, db);
-    return {
-      command,
-      args,
-      sent,
-      internal,
-      waits,
-      isRead: isRead && !this.needsEntry(command, slot),
-      slot,
-    };
+    // A proxied PUBLISH that names its origin is an entry, so that the log tells whether it has run.
+    const hasOrigin = remote !== null && remote.header !== null;
+    const isRead =
+      command.kind === 'read' && !waits && !hasOrigin && !this.needsEntry(command, slot);
+    return { command, args, sent, internal, waits, isRead, slot };
   }
 
   /** Whether a command that changes nothing is an entry all the same. */
@@ -66,19 +60,20 @@ export class TaskMaker {
     return services.slots?.slotOf(node.replica, session, command, args, db) ?? NO_SLOT;
   }
 
+  /** Records the slot map by which the slot was computed, so that a later change can be noticed. */
   #noteMap(pending: PendingReply): void {
     const slots = this.#host.node.replica?.keyspace.slots;
     pending.predatesSlots = slots === null;
     pending.rulesVersion = slots?.rulesVersion ?? 0;
   }
 
-  /** For a command that has been away: the group may have become sharded meanwhile. */
+  /** Computes the slot again for a command that has been with the proxy: the map may have changed. */
   renewSlot(pending: PendingReply, args: Args): void {
     pending.slot = this.#slotOf(pending.session, pending.command, args, pending.db);
     this.#noteMap(pending);
   }
 
-  /** The place of a command's reply, which arrives later. */
+  /** Creates the object that keeps a command's place in its client's order until the reply arrives. */
   pending(session: Session, { command, args, internal, waits, slot }: Task): PendingReply {
     const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE, command, null);
     pending.slot = slot;
@@ -99,7 +94,7 @@ export class TaskMaker {
     return pending;
   }
 
-  /** The same, parsed, for a read that needs no task (`repeats.ts`). */
+  /** Creates that object for a repeated read, which needs no task (`repeats.ts`), and parses the read. */
   plainRead(session: Session, command: Task['command'], args: Args): PendingReply {
     const pending = new PendingReply(
       session,
@@ -112,6 +107,7 @@ export class TaskMaker {
     return pending;
   }
 
+  /** Returns the typed request or an error. A local command that goes through the log keeps its words. */
   parse(command: Task['command'], args: Args): unknown {
     if (command.kind === 'local') return args.copy();
     try {

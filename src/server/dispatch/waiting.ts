@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { Args } from '../../resp/args.ts';
-import type { Reply } from '../../resp/reply.ts';
+import { isError, type Reply } from '../../resp/reply.ts';
 import type { Timer, World } from '../../world/world.ts';
 import type { ServerEvents } from '../node/events.ts';
 import type { Session } from '../session/session.ts';
@@ -31,7 +31,7 @@ export class WaitingList {
     leader: new Set(),
     /** Its slot is moving, or this node has yet to learn how the cluster is sharded (`slot-routes.ts`). */
     'slot-map': new Set(),
-    /** A transaction across groups has locked its slot (`groups/cross-group/lock-queue.ts`). */
+    /** A transaction across groups has locked its slot (`cross-group/lock-queue.ts`). */
     lock: new Set(),
     /** It searches an index that is being built (`search/indexer.ts`). */
     index: new Set(),
@@ -137,6 +137,17 @@ export class WaitingList {
 function hasExpired(session: Session, wait: Wait, waited: number): boolean {
   if (wait.hasExpired?.(waited) !== true) return false;
   return !isForCluster(wait) || session.remote !== null || waited >= session.outageHold;
+}
+
+/** Returns whether the command waits. If it has timed out, a client that must get no error is closed. */
+export function holds(list: WaitingList, session: Session, args: Args, wait: Wait | null): boolean {
+  if (wait === null) return false;
+  if (list.hold(session, args, wait)) return true;
+  if (!isForCluster(wait) || !session.hidesOutages || !isError(wait.error)) return false;
+  session.giveUp(wait.error);
+  session.remote?.handBack();
+  // One of this node's own commands still needs its reply.
+  return session.transport.kind !== 'own';
 }
 
 /** Returns a wait in place of a refusal that this client must not get, and otherwise null. */

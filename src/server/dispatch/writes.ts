@@ -1,8 +1,8 @@
+import { assert } from '../../base/assert.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { AS_USER } from '../../commands/acl/internal-users.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { SPARING } from '../../commands/transactions/sparing.ts';
-import type { Settings } from '../../config/settings.ts';
 import { EntryHeader } from '../../replica/entry-header.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { lastRoomRefusal } from '../../replica/space/deletions.ts';
@@ -10,55 +10,51 @@ import { NO_SPACE_FOR_ENTRY } from '../../replica/space/verdict.ts';
 import { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import { NO_SLOT } from '../../slots/key-slot.ts';
-import type { Services } from '../node/services/services.ts';
-import type { Observer } from '../observe/observer.ts';
+import type { Access } from '../access/access.ts';
+import type { Shared } from '../node/shared.ts';
 import type { ScriptAdmission } from '../scripts/admission.ts';
 import { type Entry, isPlanned, type ScriptPlanner } from '../scripts/planner.ts';
 import { REPLY_OF_WRITE } from '../session/reply-state.ts';
 import type { PendingReply } from '../session/session.ts';
-import { type GateFacts, logRefusalOf } from './gates.ts';
+import type { NodeFacts } from './facts.ts';
+import { logRefusalOf } from './gates.ts';
 
-export interface WritesHost {
-  readonly table: CommandTable;
-  readonly settings: Settings;
-  readonly facts: GateFacts & { readonly sourceRefusal: ErrorReply | null };
-  readonly services: Services;
-  readonly access: { restricts(pending: PendingReply): boolean };
-  readonly statistics: { readonly observer: Observer };
-  now(): number;
-}
+type Parts = Pick<Shared, 'table' | 'services' | 'statistics' | 'now'> & {
+  readonly facts: NodeFacts;
+  readonly access: Access;
+};
 
 /** The only way for a client's command into the log. */
 export class Writes {
-  readonly #host: WritesHost;
+  readonly #host: Parts;
   readonly #planner: ScriptPlanner;
   readonly #admission: ScriptAdmission;
 
-  constructor(host: WritesHost, planner: ScriptPlanner, admission: ScriptAdmission) {
+  constructor(host: Parts, planner: ScriptPlanner, admission: ScriptAdmission) {
     this.#host = host;
     this.#planner = planner;
     this.#admission = admission;
   }
 
-  /** On the leader: appends the parsed command, which is answered when applied, or refuses it. */
+  /** On the leader: appends the parsed command, or returns why not. It is answered when it is applied. */
   admit(replica: Replica, pending: PendingReply, given: Args): ErrorReply | null {
     const { session, command, request } = pending;
-    const { facts, statistics } = this.#host;
-    const { level } = replica.keyspace;
-    const ownRefusal =
-      command.kind === 'local' ? null : (command.refusal?.(request, level) ?? null);
-    if (ownRefusal !== null) return ownRefusal;
-    const diskRefusal = logRefusalOf(command, facts) ?? this.#spaceRefusal(replica, pending, given);
-    if (diskRefusal !== null) return diskRefusal;
+    const { facts, statistics, services } = this.#host;
+    const refusal =
+      (command.kind === 'local' ? null : command.refusal?.(request, replica.keyspace.level)) ??
+      logRefusalOf(command, facts) ??
+      this.#spaceRefusal(replica, pending, given);
+    if (refusal !== null) return refusal;
     pending.header =
-      session.remote === null ? this.#ownHeader(replica, pending) : session.remote.header;
+      session.remote === null ? this.#originHeader(replica, pending) : session.remote.header;
     let args = given;
     if (command.kind !== 'local' && isPlanned(command)) {
+      // A script or a transaction may need facts from the leader, which go into the log with it.
       const whole = { command, args, request };
-      const refusal = this.#admission.refusal(replica.keyspace, whole);
-      if (refusal !== null) {
+      const shortage = this.#admission.refusal(replica.keyspace, whole);
+      if (shortage !== null) {
         statistics.observer.refuse(command, false);
-        return refusal;
+        return shortage;
       }
       if (command.group === 'scripting') session.share.expectScript();
       let entry = this.#planner.entry(replica, session, pending.db, whole);
@@ -74,10 +70,15 @@ export class Writes {
     }
     pending.state = REPLY_OF_WRITE;
     session.lastWrite = replica.propose(pending, args);
-    this.#host.services.slots?.appended(replica, command, request);
+    assert(
+      session.lastWrite === replica.raft.last,
+      "a client's command is the last entry of the log",
+    );
+    services.slots?.appended(replica, command, request);
     return null;
   }
 
+  /** On a disk that is nearly full, only small entries pass, and at last only those that delete enough. */
   #spaceRefusal(
     { space, keyspace }: Replica,
     pending: PendingReply,
@@ -88,7 +89,7 @@ export class Writes {
     const { command } = pending;
     if (leastGain === 0 || command.kind === 'local') return null;
     const steps = command.twoPhase?.steps?.(pending.request) ?? null;
-    // A DEL or a flush across groups makes room like any other.
+    // A DEL or a flush across groups frees space like any other.
     if (steps !== null && steps.length <= 1) {
       const [step] = steps;
       if (step === undefined || step.db >= keyspace.count) return null;
@@ -104,11 +105,17 @@ export class Writes {
     return lastRoomRefusal({ command, args, db: keyspace.database(pending.db) }, leastGain);
   }
 
-  /** An origin lets this node follow the command to the next leader. Null: its client is told instead. */
-  #ownHeader({ keyspace, outcomes, applied }: Replica, pending: PendingReply): EntryHeader | null {
+  /**
+   * Names this node as the entry's origin, so that it can find the outcome in its log if it loses the lead.
+   * Without an origin, the client may get TIMEOUT then.
+   */
+  #originHeader(
+    { keyspace, outcomes, applied }: Replica,
+    pending: PendingReply,
+  ): EntryHeader | null {
     const { command, session, isPatient } = pending;
-    const isFollowed = session.mode.proxies === 'all' || isPatient;
-    if (!isFollowed || keyspace.level === FIRST_LEVEL || command.kind === 'local') return null;
+    const isRecovered = session.mode.proxies === 'all' || isPatient;
+    if (!isRecovered || keyspace.level === FIRST_LEVEL || command.kind === 'local') return null;
     const header = new EntryHeader();
     header.node = outcomes.self;
     header.incarnation = outcomes.incarnation;
@@ -122,19 +129,19 @@ export class Writes {
     return header;
   }
 
-  /** Notes what limits the commands inside a script or transaction. */
+  /** Records the user and a lack of memory in the entry, so that all nodes refuse the same inner commands. */
   #restrict({ keyspace }: Replica, pending: PendingReply, entry: Entry): Entry {
     const { access, facts, table } = this.#host;
     const user = access.restricts(pending) ? pending.user : '';
-    const isShort = (keyspace.isFollowing ? facts.sourceRefusal : facts.growthRefusal) !== null;
-    if (user === '' && !isShort) return entry;
+    const isLow = (keyspace.isFollowing ? facts.sourceRefusal : facts.growthRefusal) !== null;
+    if (user === '' && !isLow) return entry;
     if (keyspace.level === FIRST_LEVEL) {
       const asUser = user === '' ? entry : wrapped(table, entry, AS_USER, user);
-      return isShort ? wrapped(table, asUser, SPARING) : asUser;
+      return isLow ? wrapped(table, asUser, SPARING) : asUser;
     }
     pending.header ??= new EntryHeader();
     pending.header.user = user;
-    pending.header.isShort = isShort;
+    pending.header.isShort = isLow;
     return entry;
   }
 }

@@ -251,6 +251,7 @@ export class ProxyClient implements LinkEvents {
   #go(command: ProxiedCommand, next: Next): void {
     const { queue, pending } = command;
     if (next === 'here') {
+      assert(queue.sent === 0, 'a command runs here only when none of its client is elsewhere');
       queue.hasRunHere = true;
       this.#host.dispatcher.runHere(pending, command.body);
     } else if (next instanceof ErrorReply) {

@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import { SharedTexts } from '../../commands/shared-texts.ts';
 import { withoutReplies } from '../../commands/two-phase.ts';
@@ -264,6 +265,7 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
   }
 
   #answer(pending: Pending, reply: Reply): void {
+    assert(this.#queue.first === pending, 'replies leave in the order of their commands');
     this.#queue.shift();
     if (this.#queue.length === 0) this.#window = MAX_PENDING_COMMANDS;
     if (this.#texts !== null && this.#queue.first?.state !== REPLY_READY) this.#texts = null;

@@ -222,6 +222,12 @@ export class Session implements LocalSession {
     this.replies.enqueue(pending);
   }
 
+  /** Answers a command that was neither queued nor run. A transaction that misses a command is aborted. */
+  refuse(error: Reply): void {
+    this.transaction?.abort();
+    this.reply(error);
+  }
+
   /** Sends what is no reply: behind the replies that are under way, but for a command that blocks. */
   push(reply: Reply): void {
     if (this.pending > 0 && this.blockedOn === null) {
