@@ -77,6 +77,14 @@ const SERVER_LAYERS: readonly string[] = [
   ...['witness', 'status', 'local', 'standalone', 'owner'],
 ];
 
+const FEATURE_LIST = 'src/features/all.ts';
+
+/** Every node must apply the entries of features, so these parts of them lie outside `src/features`. */
+const OF_FEATURES = new RegExp(
+  '^src/(search/|redis-files/|slots/(?!key-slot)|replica/feed/|keyspace/(transfer/|cross-group|feed)|' +
+    'commands/(search|sentinel|slots|cross-group|definitions|external|migrate|feed|follow|load)/)',
+);
+
 /** Entry points of a process or thread: they know its arguments and end it. */
 const MAINS: readonly string[] = [
   'src/main.ts',
@@ -210,6 +218,35 @@ rule('the folders of the server import one way', () => {
         .map((other) => `${file.path} imports ${other}`),
     );
 });
+
+rule('a feature is one folder with one entry, and builds on no other feature than sharding', () => {
+  const featureOf = (file: string): string => /^src\/features\/([^/]+)\//.exec(file)?.[1] ?? '';
+  const listed = productive.find(({ path }) => path === FEATURE_LIST).importedFiles;
+  return productive.flatMap(({ path, importedFiles }) => {
+    const own = featureOf(path);
+    if (own === '') return [];
+    const isForeign = (other: string): boolean =>
+      other.endsWith('/feature.ts')
+        ? featureOf(other) !== ''
+        : !['', own, 'sharding'].includes(featureOf(other));
+    return [
+      ...(listed.includes(`src/features/${own}/feature.ts`)
+        ? []
+        : [`${FEATURE_LIST} lacks ${own}`]),
+      ...importedFiles.filter(isForeign).map((other) => `${path} imports ${other}`),
+    ];
+  });
+});
+
+rule("the path of a command imports nothing of a feature's part of the state machine", () =>
+  productive
+    .filter(({ path }) => /^src\/server\/(dispatch\/|session\/|proxy\/|server\.ts)/.test(path))
+    .flatMap(({ path, importedFiles }) =>
+      importedFiles
+        .filter((other) => OF_FEATURES.test(other))
+        .map((other) => `${path} imports ${other}`),
+    ),
+);
 
 rule('every room of src has its place among the others', () =>
   [...new Set(productive.map((file) => roomOf(file.path)))]
