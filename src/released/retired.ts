@@ -10,7 +10,6 @@ import type { Coverage } from '../commands/feed/local-replicas.ts';
 import { lastLoadDone } from '../commands/load/state.ts';
 import { allFeatures } from '../features/all.ts';
 import { restoredGroup } from '../features/replication/cluster/coverage.ts';
-import type { FollowHost } from '../features/replication/follow/follow-host.ts';
 import { isOneOfSeveral } from '../features/replication/follow/scope.ts';
 import type { Done } from '../features/sharding/host.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -47,6 +46,9 @@ export {
   queueOf as groupLaneOf,
   queueOf as laneOf,
 } from '../server/proxy/client-queue.ts';
+
+import type { ReplicationHost } from '../features/replication/host.ts';
+
 export { judge as resultsOf } from '../server/proxy/in-doubt.ts';
 export { LeaderConnection as Way } from '../server/proxy/leader-connection.ts';
 export { OwnSession as BorrowedSession } from '../server/session/own-session.ts';
@@ -126,7 +128,7 @@ export function readText(files: Files, path: string): string {
 }
 
 /** Passes REPLICAOF NO ONE to the leader of the head, which knows whether all writes have arrived. */
-export function askHead({ groups: { calls } }: FollowHost, head: string, done: Done): void {
+export function askHead({ groups: { calls } }: ReplicationHost, head: string, done: Done): void {
   const options = { timeout: calls.timeout, isSlow: true, callee: head };
   calls.once(() => calls.addresses(head), ['RAFT.SLOTS', 'PROMOTE', head], options, done);
 }

@@ -1,5 +1,5 @@
 import type { Reply } from '../../resp/reply.ts';
-import type { Answer, Answerer, Question } from '../../server/status/questions.ts';
+import type { Answerer, Question } from '../../server/status/questions.ts';
 import type { CommandView } from '../../status/api-data-types.ts';
 import type {
   ClientView,
@@ -11,11 +11,10 @@ import type {
 import { type History, INTERVALS } from './history.ts';
 import type { HttpHost } from './host.ts';
 import { denial, readable } from './permissions.ts';
+import type { Done } from './route.ts';
 
 /** Of one listing; `search` finds the others. */
 const MAX_ITEMS = 500;
-
-type Done = (answer: Answer) => void;
 
 /** Lets this node answer the API's questions, whichever member of its group has the client. */
 export function addAnswerers(server: HttpHost, history: History): void {

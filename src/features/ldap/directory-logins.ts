@@ -24,7 +24,7 @@ const TOO_MANY = new ErrorReply('ERR too many concurrent LDAP logins, try again'
 const NO_ANSWER = new ErrorReply('ERR LDAP lookup failed, see the log of this node');
 const NOT_WRITTEN = new ErrorReply('TIMEOUT the LDAP user was not replicated in time, try again');
 
-type DirectoryHost = Pick<Shared, 'world' | 'settings' | 'table' | 'node' | 'own' | 'complain'>;
+type Parts = Pick<Shared, 'world' | 'settings' | 'table' | 'node' | 'own' | 'complain'>;
 
 interface Login extends NamedLogin {
   /** Where the client is. */
@@ -48,7 +48,7 @@ interface Arrival {
  * password: only the directory can let it in.
  */
 export class DirectoryLogins implements ExternalLogins {
-  readonly #host: DirectoryHost;
+  readonly #host: Parts;
   #waiting: Login[] = [];
   #asking = 0;
   /** One question at a time for each: nobody can keep others out. */
@@ -56,7 +56,7 @@ export class DirectoryLogins implements ExternalLogins {
   /** Logged in once this node has what was written, and the groups that it proxies to. */
   readonly #arrivals: Set<Arrival> = new Set();
 
-  constructor(host: DirectoryHost) {
+  constructor(host: Parts) {
     this.#host = host;
   }
 

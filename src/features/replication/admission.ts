@@ -1,11 +1,11 @@
 import { PART_READ } from '../../commands/cross-group/format.ts';
-import type { LocalFollowing } from '../../commands/follow/local-following.ts';
 import { loadingRefusal } from '../../commands/loading.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Refusal } from '../../server/dispatch/route.ts';
 import type { Task } from '../../server/dispatch/task.ts';
+import type { Following } from './follow/following.ts';
 
 const MASTER_DOWN: Refusal = {
   kind: 'refuse',
@@ -14,13 +14,9 @@ const MASTER_DOWN: Refusal = {
   ),
 };
 
-export interface FollowingGate extends Pick<LocalFollowing, 'linkState'> {
-  readonly configured: { readonly isPending: boolean; look(replica: Replica): void };
-}
-
 /** On the leader: refuses reads while the cluster has lost its source, if stale data is not wanted. */
 export function routeOfCopy(
-  following: FollowingGate,
+  following: Following,
   replica: Replica,
   { command, args }: Task,
   settings: Settings,

@@ -7,16 +7,15 @@ import type { ReplicationService } from '../../server/node/services/replication.
 import type { FeedStatus, ReplicationStatus } from '../../status/types.ts';
 import { randomDigits } from '../../world/random-digits.ts';
 import type { Timer } from '../../world/world.ts';
-import { type FailoverHost, SentinelFailover } from './failover/sentinel-failover.ts';
-import type { FeedHost } from './feed/feed-entries.ts';
+import { SentinelFailover } from './failover/sentinel-failover.ts';
 import { NOT_IDLE, Replicas } from './feed/replicas.ts';
 import { fitsBesideData, whyTooLarge } from './files/capacity.ts';
 import { DumpFile } from './files/dump-file.ts';
 import { type ExportFacts, type ExportForm, ExportRun } from './files/export-run.ts';
-import { FoundingLoad, type FoundingLoadHost } from './files/founding-load.ts';
+import { FoundingLoad } from './files/founding-load.ts';
 import { SyncSender } from './files/sync-sender.ts';
-import type { FollowHost } from './follow/follow-host.ts';
 import { Following } from './follow/following.ts';
+import type { ReplicationHost } from './host.ts';
 import { feedStatus, replicationStatus } from './status.ts';
 
 /** Each export keeps the disk from freeing what has changed, and holds a copy of one value. */
@@ -26,10 +25,6 @@ const LOOK_MS = 25;
 const TOO_MANY = new ErrorReply(`ERR too many exports in progress (limit: ${MAX_EXPORTS})`);
 const TWICE = new ErrorReply('ERR an export is already in progress on this connection');
 const NONE = new ErrorReply('ERR no export is in progress on this connection');
-
-export interface ReplicationHost extends FoundingLoadHost, FailoverHost, FeedHost {
-  readonly facts: FoundingLoadHost['facts'] & FollowHost['facts'];
-}
 
 interface Export {
   readonly run: ExportRun;

@@ -12,15 +12,11 @@ import type { Uses } from '../../search/contents/uses.ts';
 import { UNKNOWN_INDEX } from '../../search/errors.ts';
 import { INDEX } from '../../search/item-names.ts';
 import { definedAt } from '../../search/unscanned.ts';
-import type { OwnCommands } from '../../server/node/own-commands.ts';
 import { otherGroups } from '../../slots/state.ts';
-import type { Calls } from '../sharding/calls/calls.ts';
 import { holdersOf } from '../sharding/cross-group/plan.ts';
 import type { Done } from '../sharding/host.ts';
-import type { Requests } from '../sharding/requests.ts';
-import type { SlotStore } from '../sharding/slot-store.ts';
 import { lifeIn } from './cursors.ts';
-import { mayDelete, type Sweeper, type SweeperHost } from './sweeper.ts';
+import { type ExpiryParts, mayDelete, type Sweeper } from './sweeper.ts';
 
 /** A group answers with the milliseconds after which it wants to be asked again. */
 const AGREED = 0;
@@ -28,15 +24,6 @@ const SOON = 1;
 const LATER = 1000;
 /** At most so many indexes have calls under way, since other calls share the connections. */
 const MAX_BUSY = 64;
-
-export interface AgreementHost extends SweeperHost {
-  readonly own: OwnCommands;
-  readonly groups: {
-    readonly calls: Calls;
-    readonly requests: Requests;
-    readonly store: SlotStore;
-  };
-}
 
 /** What this leader has said about one index in its term. */
 interface Exchange {
@@ -62,13 +49,13 @@ export function isMarking({ applied, raft }: Replica, { uses }: SearchIndex): bo
  * It lifts the mark only after the deciding group has renewed the index. See `search/SPEC.md`.
  */
 export class Agreement {
-  readonly #host: AgreementHost;
+  readonly #host: ExpiryParts;
   readonly #sweeper: Sweeper;
   readonly #timeLeft: TimeLeft;
   #exchanges: WeakMap<Uses, Exchange> = new WeakMap();
   #busy = 0;
 
-  constructor(host: AgreementHost, sweeper: Sweeper, timeLeft: TimeLeft) {
+  constructor(host: ExpiryParts, sweeper: Sweeper, timeLeft: TimeLeft) {
     this.#host = host;
     this.#sweeper = sweeper;
     this.#timeLeft = timeLeft;

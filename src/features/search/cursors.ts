@@ -8,7 +8,7 @@ import { listIn, textIn } from '../../resp/reply-parts.ts';
 import { aggregateReply } from '../../search/aggregate/reply.ts';
 import type { CursorOptions } from '../../search/aggregate/request.ts';
 import { catalogVersion, resolveIndex } from '../../search/catalog.ts';
-import type { Shared } from '../../server/node/shared.ts';
+import type { Core } from '../../server/feature.ts';
 import { decoded } from '../../server/session/decoded.ts';
 
 /** The memory of a cursor besides its rows. */
@@ -18,10 +18,7 @@ const NO_ROOM = new ErrorReply(
   'OOM this node has no room for the rows of another cursor. Read or delete the open ones, or use LIMIT',
 );
 
-interface CursorsHost
-  extends Pick<Shared, 'world' | 'events' | 'settings' | 'node' | 'now' | 'own'> {
-  readonly facts: { readonly memory: { readonly isExhausted: boolean; look(): void } };
-}
+type Parts = Pick<Core, 'world' | 'events' | 'settings' | 'node' | 'now' | 'own' | 'facts'>;
 
 interface Cursor {
   readonly user: string;
@@ -45,7 +42,7 @@ interface Cursor {
  * its pages are one consistent result. The leader is only asked whether the index has been dropped.
  */
 export class Cursors implements LocalCursors {
-  readonly #host: CursorsHost;
+  readonly #host: Parts;
   readonly #open: Map<number, Cursor> = new Map();
   /** The number of open cursors of each index that has any. */
   readonly #counts: Map<string, number> = new Map();
@@ -55,7 +52,7 @@ export class Cursors implements LocalCursors {
   /** The catalog that the cursors were last compared with. */
   #seenCatalog = -1;
 
-  constructor(host: CursorsHost) {
+  constructor(host: Parts) {
     this.#host = host;
     host.events.tick.add(() => this.#expire());
   }

@@ -12,8 +12,7 @@ import type { Build } from '../../search/contents/builds.ts';
 import { indexesOf } from '../../search/contents/indexes.ts';
 import type { SearchIndex } from '../../search/contents/search-index.ts';
 import { EXPIRING } from '../../search/contents/uses.ts';
-import type { Evictor } from '../../server/eviction/evictor.ts';
-import type { Shared } from '../../server/node/shared.ts';
+import type { Core } from '../../server/feature.ts';
 import type { Wait } from '../../server/session/wait.ts';
 import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
 import { lockWaitTime } from '../sharding/cross-group/lock-queue.ts';
@@ -30,14 +29,10 @@ const NO_ROOM = new ErrorReply(
   'OOM the memory is too full to build the index. Delete keys, or drop the index',
 );
 
-interface IndexerHost extends Pick<Shared, 'world' | 'events' | 'settings' | 'waiting' | 'node'> {
-  readonly backpressure: { awaitsIndexes: boolean };
-  readonly facts: {
-    readonly memory: { readonly isExhausted: boolean; look(): void };
-    readonly evictor: Pick<Evictor, 'noteIndexed' | 'advance'>;
-    readonly awaitsEviction: boolean;
-  };
-}
+type Parts = Pick<
+  Core,
+  'world' | 'events' | 'settings' | 'waiting' | 'node' | 'backpressure' | 'facts'
+>;
 
 interface IndexWait extends Wait {
   /** The last entry before it that may define its index. Later ones could keep it waiting forever. */
@@ -51,7 +46,7 @@ interface Call {
 
 /** Keeps this node's indexes up to date in slices, and holds searches until theirs is built. */
 export class Indexer {
-  readonly #host: IndexerHost;
+  readonly #host: Parts;
   /** The revision of the system keyspace at which it had no index. */
   #idleAt = -1;
   /** The last entry that this leader has appended to change a definition. */
@@ -66,7 +61,7 @@ export class Indexer {
     run: (slice) => this.#host.node.replica !== null && this.#run(this.#host.node.replica, slice),
   };
 
-  constructor(host: IndexerHost) {
+  constructor(host: Parts) {
     this.#host = host;
     host.events.turnEnded.add((replica) => {
       if (replica.keyspace.programs.revision !== this.#idleAt)

@@ -5,11 +5,8 @@ import { indexesOf } from '../../search/contents/indexes.ts';
 import type { SearchIndex } from '../../search/contents/search-index.ts';
 import type { Uses } from '../../search/contents/uses.ts';
 import { definedAt } from '../../search/unscanned.ts';
-import type { Shared } from '../../server/node/shared.ts';
-import { Agreement, type AgreementHost } from './agreement.ts';
-import { mayDelete, Sweeper } from './sweeper.ts';
-
-interface LifetimesHost extends AgreementHost, Pick<Shared, 'waiting'> {}
+import { Agreement } from './agreement.ts';
+import { type ExpiryParts, mayDelete, Sweeper } from './sweeper.ts';
 
 /** The end of an index, during which commands on it wait. */
 interface Ending {
@@ -24,14 +21,14 @@ interface Ending {
  * keeps the timers. As in Redis, a new leader starts them anew. Of several groups, that with slot 0 decides.
  */
 export class Lifetimes {
-  readonly #host: LifetimesHost;
+  readonly #host: ExpiryParts;
   readonly #sweeper: Sweeper;
   readonly #agreement: Agreement;
   /** The indexes whose timers this leader has started. */
   #timed: WeakSet<Uses> = new WeakSet();
   readonly #endings: Map<SearchIndex, Ending> = new Map();
 
-  constructor(host: LifetimesHost) {
+  constructor(host: ExpiryParts) {
     this.#host = host;
     this.#sweeper = new Sweeper(host);
     this.#agreement = new Agreement(host, this.#sweeper, (replica, index) =>

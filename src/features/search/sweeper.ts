@@ -12,12 +12,15 @@ import { withInitialScan } from '../../search/alter.ts';
 import { KeyScan } from '../../search/contents/key-scan.ts';
 import { SearchIndex } from '../../search/contents/search-index.ts';
 import { INDEX } from '../../search/item-names.ts';
-import type { Shared } from '../../server/node/shared.ts';
+import type { Core } from '../../server/feature.ts';
 import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
+import type { Groups } from '../sharding/groups.ts';
 import { BATCH_KEYS } from './dropping.ts';
 
-export interface SweeperHost extends Pick<Shared, 'world' | 'events' | 'node'> {
-  readonly dispatcher: { readonly pause: { readonly isOn: boolean } };
+/** What the parts that end temporary indexes use. */
+export interface ExpiryParts
+  extends Pick<Core, 'world' | 'events' | 'node' | 'waiting' | 'own' | 'dispatcher'> {
+  readonly groups: Groups;
 }
 
 /** A pass over all keys, for one expired index. */
@@ -36,7 +39,7 @@ interface Known {
 }
 
 /** Whether this node leads, and can append an entry that deletes keys at once. */
-export function mayDelete({ dispatcher }: SweeperHost, replica: Replica): boolean {
+export function mayDelete({ dispatcher }: ExpiryParts, replica: Replica): boolean {
   const { servesReads, raft, space, keyspace } = replica;
   if (keyspace.isFollowing || keyspace.isImporting || dispatcher.pause.isOn) return false;
   return servesReads && raft.acceptsProposals && !space.isStuck;
@@ -44,7 +47,7 @@ export function mayDelete({ dispatcher }: SweeperHost, replica: Replica): boolea
 
 /** Finds the documents of expired indexes, and deletes them in batches. A new leader starts over. */
 export class Sweeper {
-  readonly #host: SweeperHost;
+  readonly #host: ExpiryParts;
   #pass: Pass | null = null;
   /** By the names of indexes that may soon expire. */
   readonly #known: Map<string, Known> = new Map();
@@ -59,7 +62,7 @@ export class Sweeper {
     run: (slice) => this.#host.node.replica !== null && this.#run(this.#host.node.replica, slice),
   };
 
-  constructor(host: SweeperHost) {
+  constructor(host: ExpiryParts) {
     this.#host = host;
     host.events.memberTick.add((replica) => this.#wake(replica));
     host.events.turnEnded.add((replica) => {

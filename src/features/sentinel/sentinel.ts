@@ -4,6 +4,7 @@ import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { sentinelTable } from '../../commands/sentinel/sentinel-table.ts';
 import type { LocalSentinel } from '../../commands/sentinel/watch.ts';
+import type { HostPort } from '../../config/formats.ts';
 import { dataMembers } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { OK, type Reply } from '../../resp/reply.ts';
@@ -22,13 +23,8 @@ const ELECTION_PATIENCE = 2000;
 /** Names that programs have asked for last, besides those of `raft.sentinel-names`. */
 const MAX_ASKED_NAMES = 64;
 
-interface Place {
-  readonly host: string;
-  readonly port: number;
-}
-
 /** Where a node is for clients without and with TLS. */
-type Places = Readonly<Record<'plain' | 'tls', Place>>;
+type Places = Readonly<Record<'plain' | 'tls', HostPort>>;
 
 /**
  * Plays Redis Sentinel on a port of its own, for programs that look for their leader there. What it
@@ -209,7 +205,7 @@ export class Sentinel implements LocalSentinel, PortHandler {
 function placesOf(server: ViewHost, replica: Replica, id: NodeId): Places | null {
   const member = replica.member(id);
   if (member === undefined) return null;
-  const place = (isSecure: boolean): Place =>
+  const place = (isSecure: boolean): HostPort =>
     announced(server, { id, host: member.host, port: replica.roster.portOf(member, isSecure) });
   return { plain: place(false), tls: place(true) };
 }

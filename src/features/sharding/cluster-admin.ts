@@ -14,12 +14,10 @@ import { redirect } from '../../server/node/redirect.ts';
 import { isInUse } from '../../slots/directory.ts';
 import { formatRanges, normalized, overlap, type SlotRange, without } from '../../slots/ranges.ts';
 import { type GroupRecord, heldBy, nodeName, type SlotState } from '../../slots/state.ts';
-import type { Calls } from './calls/calls.ts';
 import type { Discovery } from './discovery/discovery.ts';
 import type { Done, GroupsHost } from './host.ts';
-import { GIVE_UP_SLOTS, isEmpty, Leaving } from './leaving.ts';
-import type { RequestParts, Requests } from './requests.ts';
-import type { Waits } from './waits.ts';
+import { GIVE_UP_SLOTS, isEmpty, Leaving, type LeavingParts } from './leaving.ts';
+import type { RequestParts } from './requests.ts';
 
 /** Milliseconds that a leaving member stays, to answer the FORGET or RESET that tools send next. */
 const RESET_GRACE = 2000;
@@ -54,23 +52,20 @@ const NO_LEADER = new ErrorReply(
 );
 const NOT_A_REPLICA = new ErrorReply('ERR You should send CLUSTER FAILOVER to a replica');
 
-interface AdminParts extends Pick<RequestParts, 'store' | 'founding' | 'moves'> {
-  readonly calls: Calls;
-  readonly requests: Requests;
+interface Parts extends LeavingParts, Pick<RequestParts, 'founding' | 'moves'> {
   readonly discovery: Discovery;
-  readonly waits: Waits;
 }
 
 /** What the CLUSTER commands of Redis mean for Raft groups: see docs/sharding-reference.md. */
 export class GroupAdmin implements ClusterAdmin {
   readonly #host: GroupsHost;
-  readonly #parts: AdminParts;
+  readonly #parts: Parts;
   /** The group that this member is to join when it has left its own. */
   #next: GroupRecord | null = null;
   /** Slots to claim when the running claim has ended; null: none is running. */
   #wanted: readonly SlotRange[] | null = null;
 
-  constructor(host: GroupsHost, parts: AdminParts) {
+  constructor(host: GroupsHost, parts: Parts) {
     this.#host = host;
     this.#parts = parts;
     new Leaving(host, parts);

@@ -10,7 +10,7 @@ import type { Discovery } from './discovery/discovery.ts';
 import type { Done } from './host.ts';
 import type { SlotStore } from './slot-store.ts';
 
-interface GroupSetupHost extends Pick<Shared, 'node' | 'logger' | 'settings' | 'touch'> {
+interface Parts extends Pick<Shared, 'node' | 'logger' | 'settings' | 'touch'> {
   readonly groups: Readonly<{
     store: SlotStore;
     definitions: Definitions;
@@ -24,13 +24,13 @@ interface GroupSetupHost extends Pick<Shared, 'node' | 'logger' | 'settings' | '
  * ADDSLOTS. Each step follows from the slot map, so an interrupted start is completed by the next.
  */
 export class GroupSetup {
-  readonly #host: GroupSetupHost;
+  readonly #host: Parts;
   readonly #owner: Ownership;
   #isBusy = false;
   #hasSearched: boolean;
   #lastError = '';
 
-  constructor(host: GroupSetupHost, owner: Ownership) {
+  constructor(host: Parts, owner: Ownership) {
     this.#host = host;
     this.#owner = owner;
     this.#hasSearched = owner.isNew;

@@ -18,10 +18,10 @@ export interface Guest {
 /** `member`: the log has a slot map, which is known only once the log is applied. */
 export type Remembered = Guest | 'member';
 
-type FileHost = Pick<Shared, 'node' | 'logger'>;
+type Parts = Pick<Shared, 'node' | 'logger'>;
 
 /** Reads the file beside the log that says what a server must know before it has applied anything. */
-export function recall({ node, logger }: FileHost): Remembered | null {
+export function recall({ node, logger }: Parts): Remembered | null {
   const { files, path } = node.markers.groupsFile;
   try {
     const text = readText({ files, path });
@@ -38,7 +38,7 @@ export function recall({ node, logger }: FileHost): Remembered | null {
 }
 
 /** Null removes the file. Returns why it could not be written, or null. */
-export function remember({ node, logger }: FileHost, what: Remembered | null): string | null {
+export function remember({ node, logger }: Parts, what: Remembered | null): string | null {
   const { files, path } = node.markers.groupsFile;
   try {
     writeText({ files, path }, what && JSON.stringify(what));

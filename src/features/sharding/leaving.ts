@@ -28,7 +28,7 @@ export function isEmpty({ keyspace }: Replica): boolean {
   return keyspace.size === 0 && exclusion(keyspace, 'leaving') === null;
 }
 
-interface LeavingParts {
+export interface LeavingParts {
   readonly store: SlotStore;
   readonly calls: Calls;
   readonly requests: Requests;

@@ -1,5 +1,4 @@
 import type { LocalGroups, MoveFacts } from '../../commands/slots/local-groups.ts';
-import type { Core } from '../../server/feature.ts';
 import { countSlots } from '../../slots/ranges.ts';
 import { scopeText } from '../../slots/rule-changes.ts';
 import { served } from '../../slots/state.ts';
@@ -8,13 +7,14 @@ import type { Alarm, MoveStatus, ShardingStatus } from '../../status/types.ts';
 import type { Coordinator } from './cross-group/coordinator.ts';
 import type { LockQueue } from './cross-group/lock-queue.ts';
 import { crossGroupStatus } from './cross-group/status.ts';
+import type { GroupsHost } from './host.ts';
 import type { Moves } from './moves/moves.ts';
 import type { SlotStore } from './slot-store.ts';
 
 /** Of those that wait, so many are listed. */
 const MAX_LISTED_MOVES = 20;
 
-interface GroupParts extends Pick<LocalGroups, 'isUnreachable'> {
+interface Parts extends Pick<LocalGroups, 'isUnreachable'> {
   readonly store: SlotStore;
   readonly moves: Moves;
   readonly crossGroup: Coordinator;
@@ -25,7 +25,7 @@ export const isOpenMove = ({ state }: MoveFacts): boolean =>
   state === 'waiting' || state === 'copying';
 
 /** Null: the cluster is one group with all slots. */
-export function shardingStatus({ node }: Core, groups: GroupParts): ShardingStatus | null {
+export function shardingStatus({ node }: GroupsHost, groups: Parts): ShardingStatus | null {
   const state = groups.store.view?.state;
   if (state === undefined) return null;
   const active = state.groups.filter(({ status }) => status === 'active');
@@ -58,7 +58,7 @@ export function shardingStatus({ node }: Core, groups: GroupParts): ShardingStat
 }
 
 /** On a leader: the rules whose keys this group serves, although they are homed in another zone. */
-export function ruleAlarms({ node, settings }: Core, store: SlotStore): Alarm[] {
+export function ruleAlarms({ node, settings }: GroupsHost, store: SlotStore): Alarm[] {
   const view = node.replica?.isLeader === true ? store.lastView : null;
   return (view?.state.placement?.rules ?? []).flatMap((rule): Alarm[] => {
     const { zone, slot } = rule;

@@ -14,15 +14,10 @@ const WITNESS_IS_GONE = new ErrorReply(
   'TRYAGAIN a hosted witness of this group does not answer. The leader removes it once the other voters do',
 );
 
-interface UnshardingParts {
-  readonly store: SlotStore;
-  readonly founding: Pick<Founding, 'isPending'>;
-}
-
 /** RAFT.SLOTS UNSHARD, on a leader: the only group of a cluster stops being sharded. It may be repeated. */
 export function unshard(
   { world, logger }: Pick<GroupsHost, 'world' | 'logger'>,
-  { store, founding }: UnshardingParts,
+  { store, founding }: { readonly store: SlotStore; readonly founding: Founding },
   done: Done,
 ): void {
   const { leader, decides } = store;

@@ -13,7 +13,7 @@ import type { RemoteReplicas } from '../../../server/node/services/replication.t
 import { isLoneServer } from '../../../server/policy/lone-server.ts';
 import { ALL_SLOTS, normalized, without } from '../../../slots/ranges.ts';
 import { holdersOf } from '../../sharding/cross-group/plan.ts';
-import type { FeedHost } from '../feed/feed-entries.ts';
+import type { ReplicationHost } from '../host.ts';
 import type { FeedProgress } from './feed-requests.ts';
 import { Leaders } from './leaders.ts';
 import { REPORT_INTERVAL, type StoredOffset, type StoredOffsets } from './stored-offsets.ts';
@@ -55,14 +55,14 @@ function hasLost({ ancestry = [] }: FeedProgress, earlier: FeedProgress | undefi
 
 /** Tells this group's leader of the replicas at this node, and asks all leaders for the clients that wait. */
 export class Acknowledgements {
-  readonly #host: FeedHost;
+  readonly #host: ReplicationHost;
   readonly #stored: StoredOffsets;
   readonly #leaders: Leaders;
   #isAsking = false;
   /** What was last reported, and when. `open` counts the reports without an answer. */
   #report = { text: '', at: 0, open: 0 };
 
-  constructor(host: FeedHost, stored: StoredOffsets) {
+  constructor(host: ReplicationHost, stored: StoredOffsets) {
     this.#host = host;
     this.#stored = stored;
     this.#leaders = new Leaders(host, '');

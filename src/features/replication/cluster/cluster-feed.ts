@@ -1,7 +1,7 @@
 import { isError, type Reply } from '../../../resp/reply.ts';
 import { listIn, textIn } from '../../../resp/reply-parts.ts';
 import type { Timer } from '../../../world/world.ts';
-import type { FeedHost } from '../feed/feed-entries.ts';
+import type { ReplicationHost } from '../host.ts';
 import { type Cursor, extentOf, FeedGap } from './cursor.ts';
 import { READ_BYTES } from './feed-requests.ts';
 import type { GroupFeed } from './group-feed.ts';
@@ -16,7 +16,7 @@ const MIN_DELAY = 10;
 const MAX_UNEXPLAINED = 10_000;
 
 interface FeedSetup {
-  readonly host: FeedHost;
+  readonly host: ReplicationHost;
   readonly from: Cursor;
   /** The most bytes of a group's feed that may wait here for a missing part. */
   readonly limit: number;

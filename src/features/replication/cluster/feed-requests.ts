@@ -18,8 +18,9 @@ import type { Session } from '../../../server/session/session.ts';
 import { ALL_SLOTS, normalized, type SlotRange } from '../../../slots/ranges.ts';
 import { served } from '../../../slots/state.ts';
 import type { Done } from '../../sharding/host.ts';
-import type { FeedEntries, FeedHost } from '../feed/feed-entries.ts';
-import type { ExportFacts, ExportForm } from '../files/export-run.ts';
+import type { FeedEntries } from '../feed/feed-entries.ts';
+import type { ExportFacts, ExportForm, ExportRun } from '../files/export-run.ts';
+import type { ReplicationHost } from '../host.ts';
 import { LeaderBarrier } from './leader-barrier.ts';
 import { type Relations, relationsTo } from './relations.ts';
 import type { Retention } from './retention.ts';
@@ -97,12 +98,12 @@ export interface Exports extends Pick<LocalReplication, 'nextOfExport' | 'keepEx
     session: number,
     form: ExportForm,
     done: (facts: ExportFacts | ErrorReply) => void,
-  ): unknown;
+  ): ExportRun | null;
 }
 
 /** RAFT.SLOTS FEED: what a leader answers the node that merges the feeds for a consumer. */
 export class FeedRequests {
-  readonly #host: FeedHost;
+  readonly #host: ReplicationHost;
   readonly #entries: FeedEntries;
   readonly #retention: Retention;
   readonly #stored: StoredOffsets;
@@ -110,7 +111,7 @@ export class FeedRequests {
   readonly #exports: Exports;
 
   constructor(
-    host: FeedHost,
+    host: ReplicationHost,
     entries: FeedEntries,
     { retention, stored }: { retention: Retention; stored: StoredOffsets },
     exports: Exports,

@@ -7,9 +7,9 @@ import { textIn } from '../../../resp/reply-parts.ts';
 import { SLOTS } from '../../../slots/key-slot.ts';
 import { countSlots, normalized, rangeAt } from '../../../slots/ranges.ts';
 import type { Timer } from '../../../world/world.ts';
-import type { FeedHost } from '../feed/feed-entries.ts';
 import type { ExportForm } from '../files/export-run.ts';
 import type { ExportedKeys } from '../files/sync-sender.ts';
+import type { ReplicationHost } from '../host.ts';
 import type { Cursor } from './cursor.ts';
 import type { GroupExport } from './feed-requests.ts';
 import { bytesIn, Leaders, type Reading, type Request } from './leaders.ts';
@@ -38,7 +38,7 @@ const UNCOVERED = new ErrorReply(
 );
 
 interface CopySetup {
-  readonly host: FeedHost;
+  readonly host: ReplicationHost;
   readonly consumer: string;
   readonly groups: readonly string[];
   readonly form: ExportForm;

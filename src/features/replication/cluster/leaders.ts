@@ -5,8 +5,8 @@ import type { GroupClient } from '../../../client/group-client.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { listIn, textIn } from '../../../resp/reply-parts.ts';
 import type { Done } from '../../sharding/host.ts';
-import type { FeedHost } from '../feed/feed-entries.ts';
 import { groupTime } from '../group-time.ts';
+import type { ReplicationHost } from '../host.ts';
 import { type FeedFacts, GAP } from './feed-requests.ts';
 
 /** Election timeouts that a group gets to answer. */
@@ -39,12 +39,12 @@ export function bytesIn(reply: Reply | undefined): Buffer {
 
 /** One consumer's connections to the leaders of the groups. Errors name their group. */
 export class Leaders {
-  readonly #host: FeedHost;
+  readonly #host: ReplicationHost;
   readonly #consumer: string;
   readonly #clients: Map<string, GroupClient> = new Map();
   #isClosed = false;
 
-  constructor(host: FeedHost, consumer: string) {
+  constructor(host: ReplicationHost, consumer: string) {
     this.#host = host;
     this.#consumer = consumer;
   }

@@ -1,21 +1,21 @@
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import type { LogIndex } from '../../../base/ids.ts';
+import type { Done } from '../../../client/connection.ts';
 import type { LocalFailover } from '../../../commands/follow/local-following.ts';
 import { followState, sourceName } from '../../../commands/follow/state.ts';
 import { exclusion } from '../../../commands/load/exclusions.ts';
-import type { LocalSubscriptions } from '../../../commands/local.ts';
 import { setPolicy, storedPolicy } from '../../../commands/policy/stored.ts';
 import { REPLICATION_PARAMETERS } from '../../../config/parameters-replication.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { Args } from '../../../resp/args.ts';
-import { ErrorReply, OK, type Reply } from '../../../resp/reply.ts';
+import { ErrorReply, OK } from '../../../resp/reply.ts';
 import { LOADING } from '../../../server/errors.ts';
 import { isLoneServer } from '../../../server/policy/lone-server.ts';
 import type { Address } from '../../../world/world.ts';
 import type { Replicas } from '../feed/replicas.ts';
 import { appendRefusal, proposeFollowEntry, proposePromotion } from '../follow/cut-over.ts';
-import type { FollowHost } from '../follow/follow-host.ts';
 import type { Following } from '../follow/following.ts';
+import type { ReplicationHost } from '../host.ts';
 import {
   BY_OPERATOR,
   controlOfCluster,
@@ -43,15 +43,9 @@ const NO_WHOLE_COPY = new ErrorReply(
   'ERR this replica is loading or has halted. REPLICAOF NO ONE FORCE, outside MULTI, promotes it anyway',
 );
 
-type Done = (reply: Reply) => void;
-
-export interface FailoverHost extends FollowHost {
-  readonly pubsub: { readonly subscriptions: Pick<LocalSubscriptions, 'count'> };
-}
-
 /** Lets Redis Sentinels fail over lone servers. They always send REPLICAOF inside a transaction. */
 export class SentinelFailover implements LocalFailover {
-  readonly #host: FailoverHost;
+  readonly #host: ReplicationHost;
   readonly #following: Following;
   readonly #replicas: Replicas;
   /** The entry that has last changed the stored record, and its value. */
@@ -61,7 +55,7 @@ export class SentinelFailover implements LocalFailover {
   /** The last warning on each topic. Sentinels repeat a refused command for ever. */
   readonly #warnings: Map<string, string> = new Map();
 
-  constructor(host: FailoverHost, following: Following, replicas: Replicas) {
+  constructor(host: ReplicationHost, following: Following, replicas: Replicas) {
     this.#host = host;
     this.#following = following;
     this.#replicas = replicas;

@@ -10,10 +10,9 @@ import { hasGroupReplicas, REPLICA_MEMORY } from '../../../keyspace/feed.ts';
 import type { RunningFeed } from '../../../replica/feed/feed.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
-import type { Shared } from '../../../server/node/shared.ts';
 import { decoded } from '../../../server/session/decoded.ts';
 import { randomDigits } from '../../../world/random-digits.ts';
-import type { Groups } from '../../sharding/groups.ts';
+import type { ReplicationHost } from '../host.ts';
 
 /** After an entry of this node has failed, the next waits so long. */
 const RETRY_MS = 200;
@@ -21,10 +20,6 @@ const RETRY_MS = 200;
 const REPORT_MS = 1000;
 const CANCELLED = new ErrorReply('TRYAGAIN the feed was not started');
 const NO_INDEX_GIVEN = new ErrorReply('ERR the leader did not name the entry');
-
-export interface FeedHost extends Shared {
-  readonly groups: Groups;
-}
 
 /** Gets the index of the entry. It may be called while that is applied. */
 type Opened = (index: number | ErrorReply) => void;
@@ -36,7 +31,7 @@ export class FeedEntries {
   /** On a leader: the offset from which all members should keep the backlog, or null for none. */
   retains: number | null | undefined;
   #retainedAt: number = Number.NEGATIVE_INFINITY;
-  readonly #host: FeedHost;
+  readonly #host: ReplicationHost;
   readonly #hasGroupReplicas: () => boolean;
   #appendedAt: number = Number.NEGATIVE_INFINITY;
   /** Those who wait for the entry that is under way; null: none is. */
@@ -48,7 +43,7 @@ export class FeedEntries {
   #kept = { keptAt: 0, at: 0 };
 
   /** `hasGroupReplicas`: whether a replica of only this group is connected to this node. */
-  constructor(host: FeedHost, hasGroupReplicas: () => boolean) {
+  constructor(host: ReplicationHost, hasGroupReplicas: () => boolean) {
     this.#host = host;
     this.#hasGroupReplicas = hasGroupReplicas;
   }

@@ -15,7 +15,8 @@ import type { Connection, Upgraded } from '../../../server/session/connection.ts
 import { randomDigits } from '../../../world/random-digits.ts';
 import type { ExportFacts, ExportForm, ExportRun } from '../files/export-run.ts';
 import { type ExportedKeys, SyncSender } from '../files/sync-sender.ts';
-import type { FeedEntries, FeedHost } from './feed-entries.ts';
+import type { ReplicationHost } from '../host.ts';
+import type { FeedEntries } from './feed-entries.ts';
 import type { SyncBackoff } from './sync-backoff.ts';
 
 /** How long this node may take to get an entry into the log, and to apply it. */
@@ -26,7 +27,7 @@ const NEWLINE_MS = 1000;
 const MAX_CUTS = 600;
 
 export interface LinkSetup {
-  readonly host: FeedHost;
+  readonly host: ReplicationHost;
   readonly replica: Replica;
   readonly entries: FeedEntries;
   readonly connection: Connection;

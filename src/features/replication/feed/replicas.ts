@@ -22,8 +22,8 @@ import { coverageFor, otherNodes } from '../cluster/coverage.ts';
 import { type Exports, FeedRequests } from '../cluster/feed-requests.ts';
 import { Retention, retentionLimit } from '../cluster/retention.ts';
 import { StoredOffsets } from '../cluster/stored-offsets.ts';
-import type { ExportFacts, ExportForm, ExportRun } from '../files/export-run.ts';
-import { FeedEntries, type FeedHost } from './feed-entries.ts';
+import type { ReplicationHost } from '../host.ts';
+import { FeedEntries } from './feed-entries.ts';
 import type { LinkSetup } from './replica-connection.ts';
 import { ReplicaLink } from './replica-link.ts';
 import { SyncBackoff } from './sync-backoff.ts';
@@ -42,11 +42,6 @@ const NEEDS_PSYNC = new ErrorReply(
 /** What replicas need of the node's RDB files. */
 interface Files extends Exports {
   readonly following: LocalFollowing;
-  begin(
-    session: number,
-    form: ExportForm,
-    done: (facts: ExportFacts | ErrorReply) => void,
-  ): ExportRun | null;
 }
 
 /** The servers and tools that follow this node. */
@@ -60,7 +55,7 @@ export class Replicas implements LocalReplicas {
   readonly acknowledgements: Acknowledgements;
   /** Hears that a server has loaded this node's data. */
   onLoaded: (replica: Replica) => void = () => {};
-  readonly #host: FeedHost;
+  readonly #host: ReplicationHost;
   readonly #files: Files;
   readonly #entries: FeedEntries;
   readonly #backoff: SyncBackoff = new SyncBackoff();
@@ -77,7 +72,7 @@ export class Replicas implements LocalReplicas {
     readonly until: number;
   } | null = null;
 
-  constructor(host: FeedHost, files: Files) {
+  constructor(host: ReplicationHost, files: Files) {
     this.#host = host;
     this.#files = files;
     this.#stored = new StoredOffsets(() => host.now());

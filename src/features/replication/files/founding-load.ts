@@ -14,11 +14,11 @@ import { type InputFile, openInput } from '../../../redis-files/input.ts';
 import { routingOf } from '../../../redis-files/pieces.ts';
 import { FileProblem } from '../../../redis-files/problem.ts';
 import type { Replica } from '../../../replica/replica.ts';
-import { type ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
-import type { Shared } from '../../../server/node/shared.ts';
+import { isError, type Reply } from '../../../resp/reply.ts';
 import { SLOTS } from '../../../slots/key-slot.ts';
 import { countSlots } from '../../../slots/ranges.ts';
 import { randomDigits } from '../../../world/random-digits.ts';
+import type { ReplicationHost } from '../host.ts';
 import { whyTooLarge } from './capacity.ts';
 
 const RETRY_MS = 200;
@@ -26,10 +26,6 @@ const RETRY_MS = 200;
 const FULL_MS = 30_000;
 const TELL_MS = 5000;
 const MAX_WARNINGS = 20;
-
-export interface FoundingLoadHost extends Shared {
-  readonly facts: { readonly growthRefusal: ErrorReply | null };
-}
 
 /** Yields a step of RAFT.LOAD and gets its reply, or milliseconds to wait; 0: until the turn ends. */
 type Loading<Result = void> = Generator<readonly (string | Buffer)[] | number, Result, Reply>;
@@ -42,11 +38,11 @@ class Superseded extends Error {}
  * until a load has ended, so a crash repeats it and a later start never does.
  */
 export class FoundingLoad {
-  readonly #server: FoundingLoadHost;
+  readonly #server: ReplicationHost;
   #loading: Loading | null = null;
   #toldAt = 0;
 
-  constructor(server: FoundingLoadHost) {
+  constructor(server: ReplicationHost) {
     this.#server = server;
     server.events.memberTick.add((replica) => this.#look(replica));
   }

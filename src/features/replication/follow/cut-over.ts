@@ -1,4 +1,4 @@
-import { Connection, NO_TIMEOUT } from '../../../client/connection.ts';
+import { Connection, type Done, NO_TIMEOUT } from '../../../client/connection.ts';
 import { ConnectionError } from '../../../client/errors.ts';
 import {
   FOLLOW_ENTRY,
@@ -12,8 +12,8 @@ import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp
 import { NOT_COMMITTED } from '../../../server/errors.ts';
 import { LEADER_CHANGED, OwnProposal } from '../../../server/node/own-proposal.ts';
 import type { Address } from '../../../world/world.ts';
+import type { ReplicationHost } from '../host.ts';
 import { FORCE_HINT, promoteAll } from './all-groups/roles.ts';
-import type { FollowHost } from './follow-host.ts';
 import { warningOfSkipped } from './skip-warning.ts';
 import type { SourceLink } from './source-link.ts';
 import { addressesOf, leaderNamedIn } from './stand-ins.ts';
@@ -23,8 +23,6 @@ const CATCH_UP_MS = 5000;
 const ANSWER_MS = 2000;
 const GET_END = ['REPLCONF', 'GETEND', '*'];
 
-type Done = (reply: Reply) => void;
-
 /** Where the source's stream is; `unreachable`: nobody knows. A replica may lack its master's last writes. */
 type Goal =
   | { readonly id: string; readonly offset: number; readonly isReplica: boolean }
@@ -32,7 +30,7 @@ type Goal =
 
 /** Appends the entry after which the cluster takes writes. `done` gets OK, or why not. */
 export function proposePromotion(
-  host: FollowHost,
+  host: ReplicationHost,
   replica: Replica,
   how: { readonly attempt: number; readonly isForced: boolean },
   done: Done,
@@ -47,7 +45,7 @@ export function appendRefusal({ servesReads, raft, space }: Replica): ErrorReply
 }
 
 export function proposeFollowEntry(
-  host: FollowHost,
+  host: ReplicationHost,
   replica: Replica,
   operation: FollowOperation,
   done: Done,
@@ -67,7 +65,7 @@ export function proposeFollowEntry(
 /** REPLICAOF NO ONE: takes writes once all that the source has written so far is applied. */
 export class CutOver {
   isOver = false;
-  readonly #host: FollowHost;
+  readonly #host: ReplicationHost;
   readonly #replica: Replica;
   readonly #state: FollowState;
   readonly #done: Done;
@@ -80,7 +78,7 @@ export class CutOver {
   #cut: { readonly link: SourceLink; isApplied(): boolean } | null = null;
 
   constructor(
-    host: FollowHost,
+    host: ReplicationHost,
     replica: Replica,
     { state, address }: { readonly state: FollowState; readonly address: Address },
     done: Done,

@@ -1,4 +1,5 @@
 import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
+import type { Done } from '../../../client/connection.ts';
 import type { Coverage } from '../../../commands/feed/local-replicas.ts';
 import type {
   LocalFollowing,
@@ -7,14 +8,14 @@ import type {
 } from '../../../commands/follow/local-following.ts';
 import { type FollowState, followState, sourceName } from '../../../commands/follow/state.ts';
 import type { Replica } from '../../../replica/replica.ts';
-import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp/reply.ts';
+import { ErrorReply, isError, OK, SimpleString } from '../../../resp/reply.ts';
 import { LEADER_CHANGED } from '../../../server/node/own-proposal.ts';
 import type { Address } from '../../../world/world.ts';
+import type { ReplicationHost } from '../host.ts';
 import { cutOverAll, followAll, promoteAll } from './all-groups/roles.ts';
 import { spoolPaths } from './backlog.ts';
 import { ConfiguredSource } from './configured-source.ts';
 import { CutOver, proposePromotion } from './cut-over.ts';
-import type { FollowHost } from './follow-host.ts';
 import { sampleReply } from './overlap.ts';
 import { memberAt } from './own-nodes.ts';
 import { warningOfSkipped } from './skip-warning.ts';
@@ -38,8 +39,6 @@ const NOT_THERE = new ErrorReply(
   "ERR PSYNC FAILOVER needs a leader that is at the source's id and offset",
 );
 
-type Done = (reply: Reply) => void;
-
 /** While the cluster follows a Redis, its leader is that one's replica. */
 export class Following implements LocalFollowing {
   /** Why the last link of this leader has ended; empty once another works. */
@@ -54,7 +53,7 @@ export class Following implements LocalFollowing {
   #reportedState: LocalFollowing['linkState'] = 'connect';
   /** How the source has answered this process. */
   readonly #syncs = { full: 0, partial: 0 };
-  readonly #host: FollowHost;
+  readonly #host: ReplicationHost;
   #link: SourceLink | null = null;
   #cutOver: CutOver | null = null;
   #retry = { attempt: 0, at: 0, pause: RETRY_MS };
@@ -72,7 +71,7 @@ export class Following implements LocalFollowing {
   /** In a group whose head has the link: the last batch, and when this node has seen it. */
   #batch: { readonly id: string | undefined; readonly at: number } | null = null;
 
-  constructor(host: FollowHost) {
+  constructor(host: ReplicationHost) {
     this.#host = host;
     this.configured = new ConfiguredSource(host);
     const look = (replica: Replica): void => {

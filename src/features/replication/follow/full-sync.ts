@@ -16,7 +16,7 @@ import { coverageFor } from '../cluster/coverage.ts';
 import { feedIds } from '../cluster/cursor.ts';
 import { impliedRelation } from '../cluster/relations.ts';
 import { whyTooLarge } from '../files/capacity.ts';
-import type { FollowHost } from './follow-host.ts';
+import type { ReplicationHost } from '../host.ts';
 import { type Encounter, keptCopy, lossOf } from './loss.ts';
 import { type Overlap, sampleCopy } from './overlap.ts';
 
@@ -59,7 +59,7 @@ export interface Received {
  * `wait` while other groups are asked. Throws a {@link FileProblem}, or what `admit` throws, before the
  * first.
  */
-export function* fullSync(host: FollowHost, replica: Replica, told: Received): FullSync {
+export function* fullSync(host: ReplicationHost, replica: Replica, told: Received): FullSync {
   const { world, settings, logger } = host;
   const { keyspace } = replica;
   const received = { ...told, relation: relationTo(replica, told) };
@@ -103,7 +103,7 @@ export function* fullSync(host: FollowHost, replica: Replica, told: Received): F
 }
 
 function setupOf(
-  { world, settings, logger, config }: FollowHost,
+  { world, settings, logger, config }: ReplicationHost,
   keyspace: Replica['keyspace'],
   { routing, skipped }: Received,
   overlap: Overlap | null,
@@ -151,7 +151,7 @@ function relationTo({ keyspace }: Replica, received: Received): Relation | undef
 }
 
 function* sampleIfUnproven(
-  host: FollowHost,
+  host: ReplicationHost,
   { keyspace }: Replica,
   received: Received,
 ): Generator<'wait', Overlap | null> {

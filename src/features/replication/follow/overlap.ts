@@ -4,7 +4,7 @@ import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
 import { listIn, textIn } from '../../../resp/reply-parts.ts';
 import { LEADER_CHANGED } from '../../../server/node/own-proposal.ts';
-import type { FollowHost } from './follow-host.ts';
+import type { ReplicationHost } from '../host.ts';
 
 const MAX_SAMPLES = 1000;
 
@@ -55,7 +55,7 @@ export class Overlap {
 
 /** Samples this group and the `others`. Yields until those have answered, and throws if one cannot. */
 export function* sampleCopy(
-  { groups }: Pick<FollowHost, 'groups'>,
+  { groups }: Pick<ReplicationHost, 'groups'>,
   keyspace: Keyspace,
   others: readonly string[],
 ): Generator<'wait', Overlap> {
@@ -79,7 +79,7 @@ export function* sampleCopy(
 }
 
 /** RAFT.SLOTS SAMPLE, with which the head asks another group. */
-export function sampleReply({ node: { replica } }: Pick<FollowHost, 'node'>): Reply {
+export function sampleReply({ node: { replica } }: Pick<ReplicationHost, 'node'>): Reply {
   if (replica?.servesReads !== true) return LEADER_CHANGED;
   const { size, keys } = sampleOf(replica.keyspace);
   return [size, keys.map(([db, key]) => [db, key])];

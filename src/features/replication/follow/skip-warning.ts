@@ -1,19 +1,18 @@
+import type { Done } from '../../../client/connection.ts';
 import { INDEXES, type Skipped, SkippedList } from '../../../commands/follow/skipped.ts';
 import { quoted } from '../../../redis-files/problem.ts';
-import { isError, type Reply, SimpleString } from '../../../resp/reply.ts';
-import type { FollowHost } from './follow-host.ts';
+import { isError, SimpleString } from '../../../resp/reply.ts';
+import type { ReplicationHost } from '../host.ts';
 
 /** How many names a reply has, and how many the log. */
 const IN_REPLY = 3;
 const IN_LOG = 100;
 
-type Done = (reply: Reply) => void;
-
 /**
  * For a promotion that is about to be proposed: logs what following has skipped, because the entry drops
  * that list and can take effect without its reply. The result adds the warning to an OK.
  */
-export function warningOfSkipped({ node, logger }: FollowHost, done: Done): Done {
+export function warningOfSkipped({ node, logger }: ReplicationHost, done: Done): Done {
   const all = node.replica === null ? [] : SkippedList.of(node.replica.keyspace).all();
   if (all.length === 0) return done;
   logger.warning(`Promoting a copy that ${lacks(all, IN_LOG)}`);

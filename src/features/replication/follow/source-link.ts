@@ -30,9 +30,9 @@ import type { Address, Socket } from '../../../world/world.ts';
 import { feedIds } from '../cluster/cursor.ts';
 import type { SourceKind } from '../failover/rules.ts';
 import { fitsBesideData } from '../files/capacity.ts';
+import type { ReplicationHost } from '../host.ts';
 import { AllLogs } from './all-groups/all-logs.ts';
 import { Backlog, SpoolFile, spoolPaths } from './backlog.ts';
-import type { FollowHost } from './follow-host.ts';
 import { type FullSync, fullSync, type Proposed, type Received } from './full-sync.ts';
 import { LinkSteps } from './link-steps.ts';
 import {
@@ -82,7 +82,7 @@ export class SourceLink implements SourceEvents {
   noRoom: NoRoom | null = null;
   readonly space: SyncSpace;
   readonly #wanted: WantedScope;
-  readonly #host: FollowHost;
+  readonly #host: ReplicationHost;
   readonly #replica: Replica;
   /** As it was when this connected. */
   readonly #state: FollowState;
@@ -114,7 +114,7 @@ export class SourceLink implements SourceEvents {
   #isPaused = false;
   #isOver = false;
 
-  constructor(host: FollowHost, replica: Replica, state: FollowState, address: Address) {
+  constructor(host: ReplicationHost, replica: Replica, state: FollowState, address: Address) {
     const { world, settings } = host;
     this.address = address;
     this.#host = host;

@@ -38,7 +38,7 @@ export interface Batch {
   readonly skips?: Skips | undefined;
 }
 
-interface CutterHost {
+interface CutterSetup {
   readonly table: CommandTable;
   readonly renames: Renames;
   readonly settings?: { readonly replicaSearchIndexes: boolean };
@@ -69,7 +69,7 @@ export class StreamCutter {
   #id: string | null = null;
   readonly #table: CommandTable;
   readonly #renames: Renames;
-  readonly #settings: CutterHost['settings'];
+  readonly #settings: CutterSetup['settings'];
   readonly #keyspace: Keyspace;
   readonly #seen: Seen;
   readonly #filter: SkipFilter | undefined;
@@ -87,7 +87,7 @@ export class StreamCutter {
   #db: number;
 
   constructor(
-    { table, renames, settings, cursor, takesAllSlots = false, skipped }: CutterHost,
+    { table, renames, settings, cursor, takesAllSlots = false, skipped }: CutterSetup,
     keyspace: Keyspace,
     offset: number,
     seen: Seen,

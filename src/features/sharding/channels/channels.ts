@@ -23,7 +23,7 @@ const HEAD_WORDS = 4;
 /** Ends the name of a sender whose messages also go to the nodes that watch it. 0.2 ignores it. */
 const WATCHED = '+';
 
-interface ChannelParts {
+interface Parts {
   readonly store: SlotStore;
   readonly calls: Calls;
   readonly requests: Requests;
@@ -34,7 +34,7 @@ interface ChannelParts {
 /** Pub/sub in a sharded cluster: leaders pass messages on, and shard channels belong to their slots. */
 export class Channels {
   readonly #host: GroupsHost;
-  readonly #parts: ChannelParts;
+  readonly #parts: Parts;
   readonly #streams: Map<string, MessageStream> = new Map();
   /** The last batch of each sender. One that was given up may still arrive after its successor. */
   readonly #places: Map<string, readonly [term: number, number: number]> = new Map();
@@ -43,7 +43,7 @@ export class Channels {
   /** The main port's messages were last seen to come through this group's leader. */
   #wasRelayed = false;
 
-  constructor(host: GroupsHost, parts: ChannelParts) {
+  constructor(host: GroupsHost, parts: Parts) {
     this.#host = host;
     this.#parts = parts;
     parts.requests.add('MESSAGES', 'group', -HEAD_WORDS, (args, done) => done(this.#receive(args)));

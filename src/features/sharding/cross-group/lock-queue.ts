@@ -21,6 +21,8 @@ import { isOfRuleChange } from '../../../commands/slots/placement-entry.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
+import type { Refusal } from '../../../server/dispatch/route.ts';
+import type { Task } from '../../../server/dispatch/task.ts';
 import { clientCommands, decodeCommand } from '../../../server/observe/carried.ts';
 import type { Session } from '../../../server/session/session.ts';
 import type { Wait } from '../../../server/session/wait.ts';
@@ -80,8 +82,7 @@ interface Requeue extends Claim {
 }
 
 type LockWait = Wait & Pick<Waiter, 'place'>;
-type Refusal = { readonly kind: 'refuse'; readonly reply: Reply };
-type LockQueueHost = Pick<
+type Parts = Pick<
   GroupsHost,
   | 'table'
   | 'settings'
@@ -96,16 +97,11 @@ type LockQueueHost = Pick<
 
 const refuse = (reply: Reply): Refusal => ({ kind: 'refuse', reply });
 
-export interface Arriving {
-  readonly command: DataCommand | LocalCommand;
-  readonly args: Args;
-  readonly slot: number;
-  readonly isRead: boolean;
-}
+export type Arriving = Pick<Task, 'command' | 'args' | 'slot' | 'isRead'>;
 
 /** On a leader: decides which commands wait for locked slots, and which of them go first. */
 export class LockQueue {
-  readonly #host: LockQueueHost;
+  readonly #host: Parts;
   readonly #reach: Reach;
   readonly #slow: SlowLocks;
   /** Locks count from the moment that they are appended, so that no command follows one in the log. */
@@ -127,7 +123,7 @@ export class LockQueue {
   /** Commands that have had to wait. */
   waits = 0;
 
-  constructor(host: LockQueueHost) {
+  constructor(host: Parts) {
     this.#host = host;
     this.#reach = new Reach(host.table);
     this.#slow = new SlowLocks(host);
@@ -434,7 +430,7 @@ export class LockQueue {
 }
 
 /** The slots to which popped elements may have to go back, by the present slot map. */
-export function withheldSlots({ node, proxyLinks }: LockQueueHost): number[] {
+export function withheldSlots({ node, proxyLinks }: Parts): number[] {
   const slots = node.replica?.keyspace.slots ?? null;
   if (slots === null) return [];
   return proxyLinks.withheldPops

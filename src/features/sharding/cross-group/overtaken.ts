@@ -3,7 +3,7 @@ import type { Claim } from '../../../slots/commit/lock-table.ts';
 import type { SlotRange } from '../../../slots/ranges.ts';
 import type { GroupsHost } from '../host.ts';
 
-type Host = Pick<GroupsHost, 'settings' | 'now'>;
+type Parts = Pick<GroupsHost, 'settings' | 'now'>;
 
 interface Expected extends Claim {
   /** When the transaction began, by this node's monotonic clock. */
@@ -21,7 +21,7 @@ const JITTER_ELECTIONS = 0.05;
 const MAX_EXPECTED = 64;
 
 /** Whether a transaction that has waited for so many milliseconds goes before a move. */
-export function isOverdue(settings: Host['settings'], waited: number): boolean {
+export function isOverdue(settings: Parts['settings'], waited: number): boolean {
   return waited >= OVERDUE_ELECTIONS * settings.raftElectionTimeout;
 }
 
@@ -31,10 +31,10 @@ export function isOverdue(settings: Host['settings'], waited: number): boolean {
  * another id, so a transaction is known by when it began. A mistake in that only changes who goes first.
  */
 export class Overtaken {
-  readonly #host: Host;
+  readonly #host: Parts;
   #expected: readonly Expected[] = [];
 
-  constructor(host: Host) {
+  constructor(host: Parts) {
     this.#host = host;
   }
 

@@ -18,7 +18,7 @@ interface SlowLock extends DistantClaim {
   readonly index: number;
 }
 
-type SlowLocksHost = Pick<GroupsHost, 'settings' | 'waiting' | 'world'>;
+type Parts = Pick<GroupsHost, 'settings' | 'waiting' | 'world'>;
 
 export function isMuchNearer(one: DistantClaim, other: DistantClaim): boolean {
   return 2 * one.roundTrip < other.roundTrip;
@@ -30,11 +30,11 @@ export function isMuchNearer(one: DistantClaim, other: DistantClaim): boolean {
  * after it, and a *respite* gives them the time for their next calls.
  */
 export class SlowLocks {
-  readonly #host: SlowLocksHost;
+  readonly #host: Parts;
   #held: LockTable<SlowLock> = new LockTable();
   readonly #respites: LockTable<DistantClaim> = new LockTable();
 
-  constructor(host: SlowLocksHost) {
+  constructor(host: Parts) {
     this.#host = host;
   }
 

@@ -41,7 +41,7 @@ export const NO_USERS: ErrorReply = new ErrorReply(
   'CLUSTERDOWN This group has not received the users of the cluster yet',
 );
 
-interface DefinitionParts {
+interface Parts {
   readonly store: SlotStore;
   readonly calls: Calls;
   readonly requests: Requests;
@@ -61,7 +61,7 @@ function otherHolders(state: SlotState): GroupRecord[] {
 /** Keeps users, functions and loaded scripts alike in all groups: see commands/definitions/FORMAT.md. */
 export class Definitions {
   readonly #host: GroupsHost;
-  readonly #parts: DefinitionParts;
+  readonly #parts: Parts;
   readonly #recipients: Map<string, Recipient> = new Map();
   #replies: WaitingReply[] = [];
   #catalog: Catalog | null = null;
@@ -70,7 +70,7 @@ export class Definitions {
   /** The group has the cluster's definitions, and this node enforces its users. */
   isComplete = false;
 
-  constructor(host: GroupsHost, parts: DefinitionParts) {
+  constructor(host: GroupsHost, parts: Parts) {
     this.#host = host;
     this.#parts = parts;
     parts.requests.add('OFFER', 'group', 2, (args, done) => done(this.#offered(args.string(1))));

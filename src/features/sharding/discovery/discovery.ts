@@ -23,7 +23,7 @@ const MEET_TIMEOUT = 10_000;
 
 const TOO_MANY = new ErrorReply(`ERR at most ${MAX_SERVERS} addresses can be searched`);
 
-interface DiscoveryParts {
+interface Parts {
   readonly book: AddressBook;
   readonly originals: Originals;
   readonly gossip: Gossip;
@@ -37,7 +37,7 @@ interface DiscoveryParts {
  */
 export class Discovery {
   readonly #host: GroupsHost;
-  readonly #parts: DiscoveryParts;
+  readonly #parts: Parts;
   readonly #book: AddressBook;
   #missing = 0;
   #delay = FIRST_DELAY;
@@ -50,7 +50,7 @@ export class Discovery {
   /** Until then the server of a failed MEET counts as missing: no other may know its address. */
   #expectsUntil = 0;
 
-  constructor(host: GroupsHost, parts: DiscoveryParts) {
+  constructor(host: GroupsHost, parts: Parts) {
     this.#host = host;
     this.#parts = parts;
     this.#book = parts.book;

@@ -35,7 +35,7 @@ const readIntroduction = reader<Introduction>('the introduction', 'introduction'
 
 const objection = (kind: Objection, why: string): Reply => new SimpleString(`${kind} ${why}`);
 
-interface IntroductionParts {
+interface Parts {
   readonly store: SlotStore;
   readonly originals: Originals;
   readonly quarantine: Quarantine;
@@ -47,9 +47,9 @@ interface IntroductionParts {
  */
 export class Introductions {
   readonly #host: GroupsHost;
-  readonly #parts: IntroductionParts;
+  readonly #parts: Parts;
 
-  constructor(host: GroupsHost, parts: IntroductionParts) {
+  constructor(host: GroupsHost, parts: Parts) {
     this.#host = host;
     this.#parts = parts;
   }

@@ -45,7 +45,7 @@ const OLD_LEVEL = new ErrorReply(
     'Upgrade all nodes, and check raft.max-feature-level',
 );
 
-interface ShardGroupParts {
+interface Parts {
   readonly store: SlotStore;
   readonly calls: Calls;
   readonly founding: Founding;
@@ -55,12 +55,12 @@ interface ShardGroupParts {
 /** RedisRaft's sharding interface: RAFT.SHARDGROUP, and ASKING and MIGRATE for an orchestrator's map. */
 export class ShardGroups implements LocalShardGroups {
   readonly #host: GroupsHost;
-  readonly #parts: ShardGroupParts;
+  readonly #parts: Parts;
   readonly #export: KeyExport;
   /** How many commands a client had sent with its last ASKING. */
   readonly #askedAt: WeakMap<LocalSession, number> = new WeakMap();
 
-  constructor(host: GroupsHost, parts: ShardGroupParts) {
+  constructor(host: GroupsHost, parts: Parts) {
     this.#host = host;
     this.#parts = parts;
     this.#export = new KeyExport(host);

@@ -24,7 +24,7 @@ const TOO_MANY = new ErrorReply(
   `TRYAGAIN ${MAX_MIGRATIONS} MIGRATE commands are running on this node`,
 );
 
-interface MigrationParts {
+interface Parts {
   readonly policy: ForwardingPolicy;
   readonly shardGroups: ShardGroups;
   readonly definitions: Definitions;
@@ -33,13 +33,13 @@ interface MigrationParts {
 /** The MIGRATE commands of this node's clients. Their steps go to the leader like any command. */
 export class Migrations implements LocalMigrations {
   readonly #host: GroupsHost;
-  readonly #parts: MigrationParts;
+  readonly #parts: Parts;
   readonly #running: Set<Migration> = new Set();
   /** By address and login, so that nobody gets the rights of another. */
   readonly #cached: Map<string, { readonly target: Connection; readonly until: number }> =
     new Map();
 
-  constructor(host: GroupsHost, parts: MigrationParts) {
+  constructor(host: GroupsHost, parts: Parts) {
     this.#host = host;
     this.#parts = parts;
     host.events.closing.add(() => {

@@ -1,13 +1,13 @@
 import type { MoveFacts } from '../../../commands/slots/local-groups.ts';
-import type { Core } from '../../../server/feature.ts';
 import { formatRanges } from '../../../slots/ranges.ts';
+import type { GroupsHost } from '../host.ts';
 import { isOpenMove } from '../status.ts';
 import type { Moves } from './moves.ts';
 
 const MAX_SLOTS_TEXT = 200;
 
 /** Adds each move to the timeline when it has ended. */
-export function recordMoves({ events, node, status }: Core, moves: Moves): void {
+export function recordMoves({ events, node, status }: GroupsHost, moves: Moves): void {
   const ended = new WeakSet<MoveFacts>();
   events.tick.add(() => {
     if (!node.member?.keyspace.slots) return;

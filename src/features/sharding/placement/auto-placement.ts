@@ -9,13 +9,14 @@ import { SLOTS, slotOfKey } from '../../../slots/key-slot.ts';
 import { automaticRules, MAX_AUTOMATIC_RULES, type PrefixRule } from '../../../slots/placement.ts';
 import { mayPlace, nextPlacement, scopeText, withSpread } from '../../../slots/rule-changes.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
+import type { Coordinator } from '../cross-group/coordinator.ts';
 import { holdersOf } from '../cross-group/plan.ts';
 import { readEach } from '../cross-group/read-round.ts';
 import { OWN_READ, type Steps } from '../cross-group/work.ts';
 import type { GroupsHost } from '../host.ts';
 import type { SlotStore } from '../slot-store.ts';
 import { type Candidate, Candidates } from './candidates.ts';
-import { type CrossGroup, carry, type GroupSurvey, surveyGroups } from './carrying.ts';
+import { carry, type GroupSurvey, surveyGroups } from './carrying.ts';
 
 /**
  * Milliseconds between two changes of the rules, and before a rule that could not be dropped is tried
@@ -35,7 +36,7 @@ type Host = Pick<GroupsHost, 'settings' | 'logger' | 'events' | 'facts' | 'now'>
 
 interface Parts {
   readonly store: Pick<SlotStore, 'isApart' | 'hasCaughtUp'>;
-  readonly crossGroup: CrossGroup;
+  readonly crossGroup: Coordinator;
 }
 
 /** The keys in a rule's slot that scripts have not made, when they were fewest. */

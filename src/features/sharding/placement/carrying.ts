@@ -12,7 +12,6 @@ import {
 import { isError, OK, type Reply } from '../../../resp/reply.ts';
 import { listIn, textIn } from '../../../resp/reply-parts.ts';
 import type { Placement } from '../../../slots/placement.ts';
-import type { Caller } from '../cross-group/caller.ts';
 import { holdersOf } from '../cross-group/plan.ts';
 import { readEach } from '../cross-group/read-round.ts';
 import type { Result } from '../cross-group/result.ts';
@@ -25,10 +24,6 @@ const MAX_ATTEMPTS = 4;
 const KEYS_PER_TIMEOUT = 5000;
 /** If this node dies meanwhile, all groups wait that long. */
 const MAX_FIRST_TIMEOUTS = 4;
-
-export interface CrossGroup extends Cluster {
-  readonly caller: Pick<Caller, 'run'>;
-}
 
 export interface GroupSurvey {
   readonly group: string;

@@ -34,13 +34,14 @@ import {
   scopeText,
   withSpread,
 } from '../../../slots/rule-changes.ts';
+import type { Coordinator } from '../cross-group/coordinator.ts';
 import type { LockQueue } from '../cross-group/lock-queue.ts';
 import { ABORTED } from '../cross-group/result.ts';
 import type { Founding } from '../founding.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { Moves } from '../moves/moves.ts';
 import type { SlotStore } from '../slot-store.ts';
-import { type CrossGroup, carry, type GroupSurvey, surveyGroups } from './carrying.ts';
+import { carry, type GroupSurvey, surveyGroups } from './carrying.ts';
 
 const SYNTAX = new ErrorReply(
   'ERR RAFT.SLOTS RULE takes LIST, ADD <PREFIX prefix | DB index>... [SLOT slot] [ZONE zone], ' +
@@ -51,18 +52,16 @@ const ZONES_NEED_LEVEL = cannotChangeRules(
   'a zone needs all groups to answer, and to be at feature level 4. See balsa-admin cluster status',
 );
 
-interface RuleParts {
+interface Parts {
   readonly store: SlotStore;
   readonly founding: Pick<Founding, 'isPending'>;
   readonly moves: Pick<Moves, 'isIdle'>;
   readonly locks: Pick<LockQueue, 'locksAnyOf'>;
-  readonly crossGroup: CrossGroup & {
-    inAllGroups(check: readonly string[], write: readonly string[], done: Done): void;
-  };
+  readonly crossGroup: Coordinator;
 }
 
 /** RAFT.SLOTS RULE, on a leader. A change may be repeated. */
-export function ruleRequest(host: GroupsHost, parts: RuleParts, args: Args, done: Done): void {
+export function ruleRequest(host: GroupsHost, parts: Parts, args: Args, done: Done): void {
   const { leader, decides, lastView } = parts.store;
   if (leader === null) done(NO_CLUSTER);
   else if (leader.keyspace.slots === null ? parts.founding.isPending : !decides)
@@ -135,7 +134,7 @@ interface Change {
 
 /** The rules that end are recorded, if all groups can read that record. */
 function withSurvey(
-  { store, crossGroup }: RuleParts,
+  { store, crossGroup }: Parts,
   { keyspace, clusterId }: Replica,
   next: Placement,
   then: (change: Change) => void,
@@ -165,7 +164,7 @@ function confirmUnchanged(store: SlotStore, done: Done): void {
 
 function commit(
   { world, logger }: GroupsHost,
-  parts: RuleParts,
+  parts: Parts,
   leader: Replica,
   { placement, carriesKeys, groups }: Change,
   done: Done,
@@ -195,7 +194,7 @@ function commit(
 
 /** A group with all slots needs one entry. Keys must not enter or leave a locked slot by it. */
 function commitAlone(
-  { store, locks }: RuleParts,
+  { store, locks }: Parts,
   leader: Replica,
   placement: Placement,
   done: Done,

@@ -26,9 +26,9 @@ const HINT_DELAY = 500;
 export const GROUP_GONE: ErrorReply = new ErrorReply('CLUSTERDOWN The group has left the cluster');
 
 type AnyCommand = PendingReply['command'];
-type PolicyHost = Pick<GroupsHost, 'node' | 'table' | 'settings' | 'proxy' | 'now'>;
+type Host = Pick<GroupsHost, 'node' | 'table' | 'settings' | 'proxy' | 'now'>;
 
-interface PolicyParts {
+interface Parts {
   readonly store: SlotStore;
   readonly links: GroupLinks;
   readonly hints: RouteHints;
@@ -48,11 +48,11 @@ interface PolicyParts {
 
 /** Decides which proxied commands follow the slot map, and where they go by it. */
 export class ForwardingPolicy implements SlotRouting {
-  readonly #host: PolicyHost;
+  readonly #host: Host;
   readonly #store: SlotStore;
-  readonly #parts: PolicyParts;
+  readonly #parts: Parts;
 
-  constructor(host: PolicyHost, parts: PolicyParts) {
+  constructor(host: Host, parts: Parts) {
     this.#host = host;
     this.#store = parts.store;
     this.#parts = parts;

@@ -24,11 +24,16 @@ import { needsAllGroups, refuseQueued, replyOfGuest, routeBySlot } from './slot-
 
 const NOW_SHARDED = new ErrorReply(`TRYAGAIN ${OUTAGE_TEXTS.nowSharded} sharded`);
 
+interface Parts
+  extends Pick<Core, 'settings' | 'table' | 'node' | 'facts' | 'held' | 'reads' | 'interceptors'> {
+  readonly groups: Groups;
+}
+
 /** Sharding's part in the path of a command. The two interfaces describe its methods. */
 export class SlotRouter implements Interceptor, SlotRules {
-  readonly #host: Core & { readonly groups: Groups };
+  readonly #host: Parts;
 
-  constructor(host: Core & { readonly groups: Groups }) {
+  constructor(host: Parts) {
     this.#host = host;
   }
 

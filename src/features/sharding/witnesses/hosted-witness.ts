@@ -3,6 +3,7 @@ import { NO_NODE } from '../../../base/ids.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import type { Settings } from '../../../config/settings.ts';
+import type { Core } from '../../../server/feature.ts';
 import type { CopyGuard } from '../../../server/node/copies/copy-guard.ts';
 import { Join } from '../../../server/node/join.ts';
 import type { Identity } from '../../../server/node/member-files.ts';
@@ -11,9 +12,7 @@ import { peerSetup } from '../../../server/node/peer-setup.ts';
 import type { Shared } from '../../../server/node/shared.ts';
 import { type CopyCheck, copyCheckOf } from './copy-check.ts';
 
-export interface WitnessHost extends Shared {
-  readonly peerDoor: { closeLinksTo(node: Node): void };
-}
+export type WitnessHost = Shared & Pick<Core, 'peerDoor'>;
 
 interface HostedSetup {
   readonly server: WitnessHost;

@@ -2,10 +2,11 @@ import { messageOf } from '../../../base/message-of.ts';
 import { folderOf } from '../../../base/paths.ts';
 import { TRY_AGAIN_TEXT, WITNESS_TEXT } from '../../../base/protocol-texts.ts';
 import type { HostPort } from '../../../commands/local.ts';
-import { ErrorReply, OK, type Reply } from '../../../resp/reply.ts';
+import { ErrorReply, OK } from '../../../resp/reply.ts';
 import type { CopyGuard } from '../../../server/node/copies/copy-guard.ts';
 import type { Node } from '../../../server/node/node.ts';
 import type { HostedWitnesses } from '../../../server/node/services/sharding.ts';
+import type { Done } from '../host.ts';
 import { HostedWitness, type WitnessHost } from './hosted-witness.ts';
 
 /** Witnesses in one server. Automatic placement gives it one or two. */
@@ -23,8 +24,6 @@ const NO_DISK = new ErrorReply(`ERR ${WITNESS_TEXT} needs a disk, but raft.log-f
 const TOO_MANY = new ErrorReply(`ERR this server already hosts ${MAX_HOSTED} witnesses`);
 const NOT_HOSTED = new ErrorReply('ERR this server hosts no witness of that cluster');
 const TRY_AGAIN = new ErrorReply(`ERR ${TRY_AGAIN_TEXT}`);
-
-type Done = (reply: Reply) => void;
 
 /** The witnesses that this server runs for other clusters, each with its files in one folder. */
 export class Hosting implements HostedWitnesses {

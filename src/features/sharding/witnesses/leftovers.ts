@@ -3,8 +3,9 @@ import { request } from '../../../client/connection.ts';
 import { dataMembers } from '../../../raft/configuration.ts';
 import { clusterIn, WHICH_CLUSTER } from '../../../server/node/join.ts';
 import { peerSetup } from '../../../server/node/peer-setup.ts';
+import type { Shared } from '../../../server/node/shared.ts';
 import { type GroupNode, type GroupRecord, nodeName } from '../../../slots/state.ts';
-import type { HostedWitness, WitnessHost } from './hosted-witness.ts';
+import type { HostedWitness } from './hosted-witness.ts';
 import type { Hosting } from './hosting.ts';
 import type { Directory } from './placement-rules.ts';
 
@@ -13,14 +14,14 @@ const LEADERLESS_DELAY = 10_000;
 
 /** Ends hosted witnesses that nobody wants. A leader removes its witness itself, but may fail to tell it. */
 export class Leftovers {
-  readonly #server: WitnessHost;
+  readonly #server: Shared;
   readonly #hosting: Hosting;
   /** Since when witnesses have had no leader. */
   readonly #leaderlessAt: WeakMap<HostedWitness, number> = new WeakMap();
   /** Their groups. A restored group keeps its id, but is a cluster with another. */
   readonly #groupIds: WeakMap<HostedWitness, string> = new WeakMap();
 
-  constructor(server: WitnessHost, hosting: Hosting, directory: () => Directory | null) {
+  constructor(server: Shared, hosting: Hosting, directory: () => Directory | null) {
     this.#server = server;
     this.#hosting = hosting;
     server.events.tick.add(() => this.#look(directory()?.groups ?? []));

@@ -15,7 +15,7 @@ import { holdersOf } from '../../../sharding/cross-group/plan.ts';
 import { AGAIN, NOTHING, type Result } from '../../../sharding/cross-group/result.ts';
 import type { Transaction } from '../../../sharding/cross-group/transaction.ts';
 import type { Steps } from '../../../sharding/cross-group/work.ts';
-import type { FollowHost } from '../follow-host.ts';
+import type { ReplicationHost } from '../../host.ts';
 import type { Proposed } from '../full-sync.ts';
 import type { StepSink } from '../step-sink.ts';
 import { Division, type Results } from './division.ts';
@@ -56,7 +56,7 @@ type Ended = (standing: Standing & { readonly why: string }) => void;
 /** For the head of a standby of several groups: each batch of steps is a transaction in all their logs. */
 export class AllLogs implements StepSink {
   obstacle = '';
-  readonly #host: FollowHost;
+  readonly #host: ReplicationHost;
   readonly #replica: Replica;
   readonly #ended: Ended;
   #known: Pick<FollowState, 'attempt' | 'batch'>;
@@ -69,7 +69,7 @@ export class AllLogs implements StepSink {
   #fileMap: string | null = null;
   #isClosed = false;
 
-  constructor(host: FollowHost, replica: Replica, state: FollowState, ended: Ended) {
+  constructor(host: ReplicationHost, replica: Replica, state: FollowState, ended: Ended) {
     this.#host = host;
     this.#replica = replica;
     this.#known = state;

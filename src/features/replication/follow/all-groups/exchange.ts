@@ -9,7 +9,7 @@ import type { Result } from '../../../sharding/cross-group/result.ts';
 import type { Transaction } from '../../../sharding/cross-group/transaction.ts';
 import { operation, type Steps, type Word } from '../../../sharding/cross-group/work.ts';
 import { bytesIn } from '../../cluster/leaders.ts';
-import type { FollowHost } from '../follow-host.ts';
+import type { ReplicationHost } from '../../host.ts';
 import type { Proposed } from '../full-sync.ts';
 
 /** In election timeouts: how long the groups stay locked if this node dies. */
@@ -38,7 +38,7 @@ export function refusal(why: string): Result {
  * that. The locks last long enough to store `bytes`.
  */
 export function exchange(
-  { table }: FollowHost,
+  { table }: ReplicationHost,
   transaction: Transaction,
   keys: readonly KeyName[],
   divide: Divide,

@@ -7,7 +7,7 @@ import { inheritedBy, skipsUnsupported, sourceName } from '../../../../commands/
 import { ErrorReply, isError, type Reply } from '../../../../resp/reply.ts';
 import { NOTHING } from '../../../sharding/cross-group/result.ts';
 import type { Done } from '../../../sharding/host.ts';
-import type { FollowHost } from '../follow-host.ts';
+import type { ReplicationHost } from '../../host.ts';
 import { type Divide, exchange, refusal } from './exchange.ts';
 import { areInStep } from './standing.ts';
 
@@ -20,7 +20,7 @@ export interface Promotion {
 }
 
 /** Makes all groups follow one source of any kind, in one transaction. */
-export function followAll(host: FollowHost, order: NonNullable<NewSource>, done: Done): void {
+export function followAll(host: ReplicationHost, order: NonNullable<NewSource>, done: Done): void {
   const { crossGroup } = host.groups;
   const { skips = false, ...source } = order;
   let isFollowed = false;
@@ -56,7 +56,7 @@ export function followAll(host: FollowHost, order: NonNullable<NewSource>, done:
  * REPLICAOF NO ONE for all groups, from any node. Only the head knows whether all writes have arrived, so the
  * states under the locks tell which group to ask.
  */
-export function cutOverAll(host: FollowHost, done: Done): void {
+export function cutOverAll(host: ReplicationHost, done: Done): void {
   const { calls } = host.groups;
   tryPromotion(host, { isForced: false }, (reply, head) => {
     if (head === null) return done(reply);
@@ -80,13 +80,13 @@ function inDoubt(error: ErrorReply): ErrorReply {
 }
 
 /** Lets all groups take writes, in one transaction. */
-export function promoteAll(host: FollowHost, how: Promotion, done: Done): void {
+export function promoteAll(host: ReplicationHost, how: Promotion, done: Done): void {
   tryPromotion(host, how, (reply, head) => done(head === null ? reply : OUTDATED));
 }
 
 /** `done` gets the head if that has to check the source first. Nothing has changed then. */
 function tryPromotion(
-  host: FollowHost,
+  host: ReplicationHost,
   { isForced, attempt }: Promotion,
   done: (reply: Reply, head: string | null) => void,
 ): void {
