@@ -1,6 +1,5 @@
 import { addressText } from '../../base/address.ts';
 import { tlsSettingsOf } from '../../base/tls-settings.ts';
-import type { PeerQuestions } from '../../server/status/peer-questions.ts';
 import type { SessionView } from '../../status/api-types.ts';
 import { COPIED } from '../../status/readiness.ts';
 import {
@@ -31,7 +30,6 @@ type Respond = (response: HttpResponse) => void;
 export class HttpPort {
   readonly #server: HttpHost;
   readonly #durations: Durations;
-  readonly #peers: PeerQuestions;
   readonly #logins: Logins;
   readonly #api: Api;
   /** Before that, the node does not know its users. */
@@ -40,9 +38,8 @@ export class HttpPort {
   constructor(server: HttpHost) {
     this.#server = server;
     this.#durations = new Durations(server);
-    this.#peers = server.status.peers;
     this.#logins = new Logins(server);
-    this.#api = new Api(server, this.#peers);
+    this.#api = new Api(server, server.status.peers);
     addAnswerers(server, new History(server, this.#durations));
     server.events.started.add(() => {
       this.#hasStarted = true;
@@ -94,7 +91,7 @@ export class HttpPort {
     if (!this.#hasStarted)
       fail(503, this.#server.copies.refusal === null ? 'starting: reading the log' : COPIED);
     else if (path === '/readyz' && method === 'GET') {
-      probeReadiness(this.#server, this.#peers, (problem) =>
+      probeReadiness(this.#server, this.#server.status.peers, (problem) =>
         respond(problem === null ? textResponse(200, 'ok') : textResponse(503, problem)),
       );
     } else {

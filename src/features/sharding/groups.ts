@@ -48,30 +48,6 @@ import { SlotStore } from './slot-store.ts';
 import { ruleAlarms, shardingStatus } from './status.ts';
 import { Waits } from './waits.ts';
 
-/** The parts that know where other servers are, and check who answers there. */
-interface Directory {
-  readonly sightings: Sightings;
-  readonly book: AddressBook;
-  readonly originals: Originals;
-  readonly quarantine: Quarantine;
-  readonly calls: Calls;
-}
-
-function directoryOf(host: GroupsHost, store: SlotStore): Directory {
-  const sightings = new Sightings();
-  const book = new AddressBook(host, store);
-  const originals = new Originals(host, book);
-  const quarantine = new Quarantine(host);
-  const introductions = new Introductions(host, { store, originals, quarantine });
-  return {
-    sightings,
-    book,
-    originals,
-    quarantine,
-    calls: new Calls(host, store, sightings, introductions),
-  };
-}
-
 function policyFor(
   host: GroupsHost,
   { store, calls, links, hints, locks, sessions, crossGroup }: Groups,
@@ -114,55 +90,51 @@ export class Groups implements ShardingService {
   constructor(host: GroupsHost) {
     this.#host = host;
     const store = new SlotStore(host, (leader) => this.locks.appendedRules(leader));
+    this.store = store;
     const waits = new Waits(host);
-    const { sightings, book, originals, quarantine, calls } = directoryOf(host, store);
+    const sightings = new Sightings();
+    const book = new AddressBook(host, store);
+    const originals = new Originals(host, book);
+    const quarantine = new Quarantine(host);
+    this.quarantine = quarantine;
+    const introductions = new Introductions(host, { store, originals, quarantine });
+    const calls = new Calls(host, store, sightings, introductions);
+    this.calls = calls;
     const founding = new Founding(host, store, waits);
-    const gossip = new Gossip(host, store, calls, founding, originals);
+    this.founding = founding;
+    this.#gossip = new Gossip(host, store, calls, founding, originals);
     this.locks = new LockQueue(host);
-    const moves = new Moves(host, store, calls, this.locks);
-    const intake = new Intake(host, store, this.locks);
-    this.intake = intake;
+    this.moves = new Moves(host, store, calls, this.locks);
+    this.intake = new Intake(host, store, this.locks);
     const inbound = new InboundLinks(host, store, new ChangeSender(host, this.#usesWatches));
     const requests = new Requests(host, {
       store,
       founding,
-      gossip,
-      claims: new Claims(host, store, calls, gossip),
-      moves,
-      intake,
+      gossip: this.#gossip,
+      claims: new Claims(host, store, calls, this.#gossip),
+      moves: this.moves,
+      intake: this.intake,
       inbound,
       quarantine,
       describe: () => this.#describe(),
     });
-    this.quarantine = quarantine;
-    this.store = store;
-    this.calls = calls;
-    this.founding = founding;
-    this.#gossip = gossip;
-    this.moves = moves;
     this.requests = requests;
-    requests.add('CALLER', 'group', 2, (args, done) =>
-      calls.introductions.receive(args.string(1), done),
-    );
+    requests.add('CALLER', 'group', 2, (args, done) => introductions.receive(args.string(1), done));
     requests.add('RULE', 'operator', -1, (args, done) => ruleRequest(host, this, args, done));
-    const discovery = new Discovery(host, { book, originals, gossip, sightings });
-    this.discovery = discovery;
+    this.discovery = new Discovery(host, { book, originals, gossip: this.#gossip, sightings });
     const parts = { store, founding, calls, requests, waits };
-    this.admin = new GroupAdmin(host, { ...parts, moves, discovery });
-    const links = new GroupLinks(host, store, calls);
-    this.links = links;
-    this.sessions = new GroupSessions(host, links);
+    this.admin = new GroupAdmin(host, { ...parts, moves: this.moves, discovery: this.discovery });
+    this.links = new GroupLinks(host, store, calls);
+    this.sessions = new GroupSessions(host, this.links);
     this.crossGroup = new Coordinator(host, this, this.sessions);
     this.hints = new RouteHints(host, store, calls);
-    const policy = policyFor(host, this);
-    this.policy = policy;
-    this.changes = new ChangeWatch(host, store, links, () => this.#channels.watchedPorts);
-    const definitions = new Definitions(host, { store, calls, requests });
-    this.definitions = definitions;
+    this.policy = policyFor(host, this);
+    this.changes = new ChangeWatch(host, store, this.links, () => this.#channels.watchedPorts);
+    this.definitions = new Definitions(host, { store, calls, requests });
+    const { definitions, policy } = this;
     this.#channels = new Channels(host, { store, calls, requests, definitions, policy });
-    const shardGroups = new ShardGroups(host, { store, calls, founding, waits });
-    this.shardGroups = shardGroups;
-    this.migrations = new Migrations(host, { shardGroups, definitions, policy });
+    this.shardGroups = new ShardGroups(host, { store, calls, founding, waits });
+    this.migrations = new Migrations(host, { shardGroups: this.shardGroups, definitions, policy });
     this.#watchKeys(host);
   }
 

@@ -102,7 +102,7 @@ export class HostedWitness {
     };
     // All other settings stay the server's, also when they change.
     const settings: Settings = Object.assign(Object.create(server.settings), own);
-    const { world, table, logger } = server;
+    const { world, table, logger, address } = server;
     const hosted = {
       removed: () =>
         this.#node.member?.rollback.alarm ? this.archive(REMOVED) : this.discard(REMOVED),
@@ -112,7 +112,6 @@ export class HostedWitness {
       notice: (text: string) => server.node.events.notice(this.#named(text)),
       verbose: (text: string) => server.node.events.verbose(this.#named(text)),
     };
-    const address = (): HostPort => server.address();
     const started = (): void => {};
     const node = new Node({
       world,
