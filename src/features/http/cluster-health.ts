@@ -1,8 +1,8 @@
 import { addressText } from '../../base/address.ts';
 import { assert } from '../../base/assert.ts';
+import { GROUP_DIGITS } from '../../commands/cluster/layout.ts';
 import type { PeerQuestions } from '../../server/status/peer-questions.ts';
-import { SLOTS } from '../../slots/key-slot.ts';
-import { normalized, type SlotRange, without } from '../../slots/ranges.ts';
+import { ALL_SLOTS, normalized, type SlotRange, without } from '../../slots/ranges.ts';
 import { groupOf, heldBy, type SlotState } from '../../slots/state.ts';
 import type { ClusterView, GroupView } from '../../status/api-types.ts';
 import { type GroupSurvey, type Health, judgeCluster } from '../../status/cluster-health.ts';
@@ -18,8 +18,6 @@ const GATHER_MS = 300;
 const SCRAPE_MS = 500;
 /** A member that is late is shown by its last report, up to this age in ms. */
 const MAX_REPORT_AGE_MS = 2500;
-/** A node's name is its group's id and its own, in hex. */
-const GROUP_DIGITS = 32;
 
 type Results = ReadonlyMap<string, GroupReports | string>;
 
@@ -120,16 +118,15 @@ export class ClusterHealth {
 }
 
 function healthOf(own: GroupReports, state: SlotState | null, others: Results): Health {
-  const all = [{ first: 0, last: SLOTS - 1 }];
   const pairs = (ranges: readonly SlotRange[]): GroupSurvey['slots'] =>
     normalized(ranges).map(({ first, last }) => [first, last]);
   const answers = [[own.reports[0].raft.groupId, own] as const, ...others];
   return judgeCluster({
     groups: answers.map(([id, answer]) => {
-      const slots = pairs(state === null ? all : heldBy(state, id));
+      const slots = pairs(state === null ? ALL_SLOTS : heldBy(state, id));
       return { id, slots, nodes: nodesOf(state, id), answer };
     }),
-    unassigned: pairs(without(all, normalized(state?.ranges ?? all))),
+    unassigned: pairs(without(ALL_SLOTS, normalized(state?.ranges ?? ALL_SLOTS))),
   });
 }
 

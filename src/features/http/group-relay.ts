@@ -1,3 +1,4 @@
+import { GROUP_DIGITS } from '../../commands/cluster/layout.ts';
 import { type Gathered, OLDER_RELEASE_TEXT } from '../../server/standalone/all-nodes.ts';
 import type { Answer } from '../../server/status/questions.ts';
 import type { HttpHost } from './host.ts';
@@ -7,8 +8,6 @@ import { type Call, type Done, parameterProblem, type Route } from './route.ts';
 const KIND = 'http';
 /** Milliseconds to wait for another group: less than the console waits for this node. */
 const TIMEOUTS = { GET: 3500, POST: 10_000 } as const;
-/** A node's name is its group's id and its own, in hex. */
-const GROUP_DIGITS = 32;
 
 interface Relayed {
   readonly name: string;

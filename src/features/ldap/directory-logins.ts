@@ -72,7 +72,6 @@ export class DirectoryLogins implements ExternalLogins {
     return directoryRoles(keyspace, name, table) !== 'local';
   }
 
-  /** `done` is called later. */
   logIn(login: Login): void {
     if (this.#waiting.length >= MAX_WAITING_QUESTIONS) {
       this.#host.world.timers.after(0, () => login.done(TOO_MANY));
@@ -135,10 +134,7 @@ export class DirectoryLogins implements ExternalLogins {
 
   /** Who has left the directory, or all groups, loses what was written about him, and his connections. */
   #forget(name: string): void {
-    const { table } = this.#host;
-    const keyspace = this.#keyspace;
-    const isKnown = keyspace !== null && directoryRoles(keyspace, name, table) instanceof Set;
-    if (isKnown) this.#host.own.run([SET_DIRECTORY_USER, name], () => {});
+    if (this.#rolesOf(name) !== null) this.#host.own.run([SET_DIRECTORY_USER, name], () => {});
   }
 
   #enter({ name, done }: Login, wanted: readonly string[]): void {
@@ -160,13 +156,16 @@ export class DirectoryLogins implements ExternalLogins {
     } else this.#write(name, roles, done);
   }
 
-  #has(name: string, roles: readonly string[]): boolean {
-    const { table } = this.#host;
+  /** The roles that were written for a user of the directory; null: there is no such user. */
+  #rolesOf(name: string): ReadonlySet<string> | null {
     const keyspace = this.#keyspace;
-    const found = keyspace === null ? null : directoryRoles(keyspace, name, table);
-    return (
-      found instanceof Set && found.size === roles.length && roles.every((one) => found.has(one))
-    );
+    const found = keyspace === null ? null : directoryRoles(keyspace, name, this.#host.table);
+    return found instanceof Set ? found : null;
+  }
+
+  #has(name: string, roles: readonly string[]): boolean {
+    const found = this.#rolesOf(name);
+    return found?.size === roles.length && roles.every((one) => found.has(one));
   }
 
   #write(name: string, roles: readonly string[], done: (outcome: LoginOutcome) => void): void {
@@ -189,7 +188,6 @@ export class DirectoryLogins implements ExternalLogins {
     this.#host.own.run([SET_DIRECTORY_USER, name, ...roles], receive);
   }
 
-  /** The users have changed on this node. */
   usersChanged(): void {
     for (const arrival of [...this.#arrivals]) {
       if (arrival.isApplied || !this.#has(arrival.name, arrival.roles)) continue;
@@ -203,11 +201,7 @@ export class DirectoryLogins implements ExternalLogins {
 
   /** While the login waited, its user may have been deleted, or replaced by a local one. */
   #accept(arrival: Arrival): void {
-    const { table } = this.#host;
-    const keyspace = this.#keyspace;
-    const exists =
-      keyspace !== null && directoryRoles(keyspace, arrival.name, table) instanceof Set;
-    this.#finish(arrival, exists ? 'accepted' : 'refused');
+    this.#finish(arrival, this.#rolesOf(arrival.name) === null ? 'refused' : 'accepted');
   }
 
   #finish(arrival: Arrival, outcome: LoginOutcome): void {

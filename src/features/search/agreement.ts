@@ -46,7 +46,7 @@ export function isMarking({ applied, raft }: Replica, { uses }: SearchIndex): bo
 
 /**
  * A temporary index expires only if all groups agree. A group agrees by marking the index as idle in its log.
- * It lifts the mark only after the deciding group has renewed the index. See `search/SPEC.md`.
+ * It lifts the mark only after the deciding group has renewed the index. See `src/search/SPEC.md`.
  */
 export class Agreement {
   readonly #host: ExpiryParts;

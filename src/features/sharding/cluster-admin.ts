@@ -1,6 +1,7 @@
 import { addressText } from '../../base/address.ts';
 import { NO_NODE } from '../../base/ids.ts';
 import { isTransient } from '../../client/errors.ts';
+import { GROUP_DIGITS } from '../../commands/cluster/layout.ts';
 import type { HostPort } from '../../commands/local.ts';
 import type { ClusterAdmin, Migration, SlotAction } from '../../commands/slots/local-groups.ts';
 import { electableMembers, hasJoined, type Member, witnessesOf } from '../../raft/configuration.ts';
@@ -18,6 +19,7 @@ import type { Discovery } from './discovery/discovery.ts';
 import type { Done, GroupsHost } from './host.ts';
 import { GIVE_UP_SLOTS, isEmpty, Leaving, type LeavingParts } from './leaving.ts';
 import type { RequestParts } from './requests.ts';
+import { isOpenMove } from './status.ts';
 
 /** Milliseconds that a leaving member stays, to answer the FORGET or RESET that tools send next. */
 const RESET_GRACE = 2000;
@@ -28,7 +30,6 @@ const JOIN_ELECTIONS = 4;
  * their hosts.
  */
 const LEAVE_ATTEMPTS = 6;
-const GROUP_DIGITS = 32;
 /** Milliseconds for which one request can pause moves. */
 const MAX_PAUSE = 60_000;
 
@@ -376,9 +377,7 @@ export class GroupAdmin implements ClusterAdmin {
       const { view } = store;
       if (group === undefined || view === null)
         return new ErrorReply(`ERR Unknown node name: ${node}`);
-      const running = moves
-        .list()
-        .filter(({ state }) => state === 'waiting' || state === 'copying');
+      const running = moves.list().filter(isOpenMove);
       if ([...running, ...targets].some((other) => overlap(other.slots, slots))) {
         return new ErrorReply(`ERR I am already migrating one of the slots ${formatRanges(slots)}`);
       }

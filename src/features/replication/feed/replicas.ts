@@ -47,11 +47,7 @@ interface Files extends Exports {
 /** The servers and tools that follow this node. */
 export class Replicas implements LocalReplicas {
   /** How this process has answered PSYNC. */
-  readonly syncs: { full: number; partialOk: number; partialErr: number } = {
-    full: 0,
-    partialOk: 0,
-    partialErr: 0,
-  };
+  readonly syncs: LinkSetup['syncs'] = { full: 0, partialOk: 0, partialErr: 0 };
   readonly acknowledgements: Acknowledgements;
   /** Hears that a server has loaded this node's data. */
   onLoaded: (replica: Replica) => void = () => {};

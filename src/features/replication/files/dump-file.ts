@@ -4,7 +4,7 @@ import { RdbEnvelope } from '../../../redis-files/rdb-writer.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { DiskReserve } from '../../../replica/space/disk-reserve.ts';
 import { NoRoom } from '../../../replica/space/sync-space.ts';
-import { isError } from '../../../resp/reply.ts';
+import { type ErrorReply, isError } from '../../../resp/reply.ts';
 import type { RdbFile } from '../../../server/node/services/replication.ts';
 import type { Shared } from '../../../server/node/shared.ts';
 import type { File } from '../../../world/world.ts';
@@ -94,7 +94,7 @@ export class DumpFile implements RdbFile {
     }
     if (this.#writing === null && this.#waiting.length > 0) {
       const log = (text: string): void => logger.verbose(`export for dbfilename: ${text}`);
-      const begun: ConstructorParameters<typeof ExportRun>[0]['begun'] = (facts) => {
+      const begun = (facts: ExportFacts | ErrorReply): void => {
         if (isError(facts)) this.#finish(writing, facts.text);
         else this.#attempt(writing, () => this.#begin(writing, facts));
       };

@@ -9,8 +9,7 @@ import type { Translating } from '../../../replica/snapshot/store/snapshot-recor
 import type { SnapshotSource } from '../../../replica/snapshot/transfer/outgoing.ts';
 import { ErrorReply, isError } from '../../../resp/reply.ts';
 import { FreshSnapshot, IDLE_MS } from '../../../server/local/fresh-snapshot.ts';
-import type { SlotRange } from '../../../slots/ranges.ts';
-import { ALL_SLOTS } from '../../../slots/ranges.ts';
+import { ALL_SLOTS, type SlotRange } from '../../../slots/ranges.ts';
 import { served } from '../../../slots/state.ts';
 import type { Slice } from '../../../world/background/budget.ts';
 import type { SnapshotEntry, StoreView } from '../../../world/snapshot-store.ts';

@@ -13,6 +13,7 @@ import type { Destination, ProxiedCommand } from '../../../server/proxy/client-q
 import type { PendingReply } from '../../../server/session/session.ts';
 import { SLOTS } from '../../../slots/key-slot.ts';
 import {
+  ALL_SLOTS,
   countSlots,
   formatRanges,
   type SlotRange,
@@ -29,7 +30,6 @@ import { type Part, type Policy, policyOf } from './merging.ts';
 const RETRY_DELAY = 10;
 /** Rules that still differ after so many attempts are those of a restored group, and move no keys. */
 const MAX_RESTARTS = 10;
-const ALL_SLOTS: readonly SlotRange[] = [{ first: 0, last: SLOTS - 1 }];
 const SERVED: Step = { command: servedSlots, body: encodeCommand([servedSlots.name]) };
 const TOO_OLD = new ErrorReply(
   'ERR a group of this cluster runs an older release. Upgrade all nodes',

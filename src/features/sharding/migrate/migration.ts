@@ -51,7 +51,7 @@ export class Migration {
   connection: Connection | undefined;
   readonly #setup: MigrationSetup;
   #round = 0;
-  /** See `markOf` in steps.ts. */
+  /** See `markOf` in commands/migrate/steps.ts. */
   #mark = '';
   /** The first; other keys go on. */
   #failure: ErrorReply | null = null;

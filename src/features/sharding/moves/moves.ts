@@ -92,7 +92,6 @@ export class Moves {
     return this.#transfer?.holds(slot) === true;
   }
 
-  /** The newest first. */
   get isIdle(): boolean {
     return this.#queue.length === 0;
   }
@@ -102,6 +101,7 @@ export class Moves {
     return this.#transfer !== null;
   }
 
+  /** The newest first. */
   list(): readonly MoveFacts[] {
     return [...this.#finished, ...this.#queue].reverse();
   }
