@@ -1,18 +1,15 @@
 import { clusterInfoText } from '../commands/cluster/cluster-info.ts';
 import type { CommandTable } from '../commands/command-table.ts';
 import type { Renames } from '../commands/policy/renames.ts';
-import type { Config } from '../config/config.ts';
 import type { ErrorReply } from '../resp/reply.ts';
 import { type LocalServices, ServerContext } from './local/context.ts';
-import type { Node } from './node/node.ts';
+import type { Shared } from './node/shared.ts';
 import type { Exchange } from './pubsub/exchange.ts';
 import type { PortHandler } from './session/port.ts';
 import type { Session } from './session/session.ts';
 import { witnessCommands } from './witness/commands.ts';
 
-interface DataPortHost {
-  readonly config: Config;
-  readonly node: Node;
+interface Parts extends Pick<Shared, 'config' | 'node'> {
   readonly pubsub: Exchange;
 }
 
@@ -21,10 +18,10 @@ export class DataPort implements PortHandler {
   readonly role = 'client';
   readonly answersStrangers = false;
   readonly table: CommandTable;
-  readonly #host: DataPortHost;
+  readonly #host: Parts;
   readonly services: LocalServices;
 
-  constructor(host: DataPortHost, services: LocalServices) {
+  constructor(host: Parts, services: LocalServices) {
     this.#host = host;
     this.services = services;
     const isWitness = host.config.settings.raftWitness;

@@ -1,7 +1,6 @@
 /** The seams through which features extend a server. The server imports no feature: it is given a list. */
 
 import type { Settings } from '../config/settings.ts';
-import type { Access } from './access/access.ts';
 import type { DataPort } from './data-port.ts';
 import type { ElectionHold } from './dispatch/election-hold.ts';
 import type { Interceptor } from './dispatch/interceptor.ts';
@@ -22,7 +21,6 @@ export interface Core extends ViewHost {
   /** The same as `events`, but these listeners are called before reads and waiting commands go on. */
   readonly earlyEvents: ServerEvents;
   readonly interceptors: readonly Interceptor[];
-  readonly access: Access;
   readonly held: ElectionHold;
   readonly proxyLinks: ProxyLinks;
   readonly peerDoor: PeerDoor;

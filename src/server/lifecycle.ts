@@ -8,7 +8,7 @@ import type { Listeners } from './listeners.ts';
 import { closeFiles } from './local/close-files.ts';
 import { mayRestartEmpty, Shutdown, type ShutdownHost } from './local/shutdown.ts';
 import type { CopyGuard } from './node/copies/copy-guard.ts';
-import type { ServerEnd } from './node/shared.ts';
+import type { ServerEnd, Shared } from './node/shared.ts';
 import type { Output } from './session/output.ts';
 
 /** How whoever has started a server hears of its end. */
@@ -21,7 +21,7 @@ export interface ServerExits {
 
 type Ready = (error: Error | null) => void;
 
-interface LifecycleHost extends ShutdownHost {
+interface Parts extends ShutdownHost, Pick<Shared, 'config' | 'table' | 'address'> {
   readonly access: Access;
   readonly listeners: Listeners;
   readonly copies: CopyGuard;
@@ -33,7 +33,7 @@ interface LifecycleHost extends ShutdownHost {
  * follows once the files are closed: an exit, with which code, or another server in its place.
  */
 export class Lifecycle implements ServerEnd {
-  readonly #host: LifecycleHost;
+  readonly #host: Parts;
   readonly shutdown: Shutdown;
   readonly #output: Output;
   readonly #exits: ServerExits;
@@ -42,7 +42,7 @@ export class Lifecycle implements ServerEnd {
   /** It has started, and has not said yet that it is ready. */
   #isLoading = false;
 
-  constructor(host: LifecycleHost, output: Output, exits: ServerExits) {
+  constructor(host: Parts, output: Output, exits: ServerExits) {
     this.#host = host;
     this.shutdown = new Shutdown(host, (archive) => this.#close(archive));
     this.#output = output;

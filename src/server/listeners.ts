@@ -4,6 +4,7 @@ import { ConfigError } from '../config/directives.ts';
 import { ReplyWriter } from '../resp/encoder.ts';
 import { ErrorReply } from '../resp/reply.ts';
 import type { Listener, Socket, SocketEvents } from '../world/world.ts';
+import type { Access } from './access/access.ts';
 import { useCertificates } from './encryption.ts';
 import { MAX_CLIENTS } from './errors.ts';
 import type { Shared } from './node/shared.ts';
@@ -24,9 +25,9 @@ export interface FeaturePort {
   readonly handler: PortHandler;
 }
 
-interface ListenersHost extends Shared {
+interface Parts extends Shared {
   readonly sessions: ConnectionHost;
-  readonly access: { readonly isOpen: boolean };
+  readonly access: Pick<Access, 'isOpen'>;
   readonly dataPort: PortHandler;
   readonly standalone: PortHandler;
   readonly features: readonly { readonly port?: FeaturePort }[];
@@ -40,10 +41,10 @@ interface Door extends ClientPort {
 
 /** The listening sockets, and which connections they accept. */
 export class Listeners {
-  readonly #server: ListenersHost;
+  readonly #server: Parts;
   #open: Listener[] = [];
 
-  constructor(server: ListenersHost) {
+  constructor(server: Parts) {
     this.#server = server;
     server.events.closing.add(() => this.#close());
   }

@@ -12,7 +12,7 @@ import type { Returns } from './dispatch/returns.ts';
 import type { WaitingList } from './dispatch/waiting.ts';
 import type { Shared } from './node/shared.ts';
 import type { ProxyClient } from './proxy/client.ts';
-import type { ProxyServerHost } from './proxy/server.ts';
+import type { ProxyServerHost } from './proxy/proxied-client.ts';
 import type { Exchange } from './pubsub/exchange.ts';
 import { clientIdBase } from './session/clients.ts';
 import type { Connection, ConnectionHost } from './session/connection.ts';
@@ -22,7 +22,7 @@ import type { Receiver } from './session/receiver.ts';
 import { REPLY_OF_WRITE } from './session/reply-state.ts';
 import { type PendingReply, Session, type SessionHost, type Transport } from './session/session.ts';
 
-interface SessionsHost extends Shared {
+interface Parts extends Shared {
   readonly waiting: WaitingList;
   readonly facts: NodeFacts;
   readonly access: Access;
@@ -54,12 +54,12 @@ export class Sessions implements SessionHost, ConnectionHost, ProxyServerHost {
   readonly pubsub: Exchange;
   readonly fairTurns: FairTurns;
   readonly clientIdBase: number;
-  readonly #host: SessionsHost;
+  readonly #host: Parts;
   readonly #output: Output;
   readonly #returns: Returns;
   #nextId = 1;
 
-  constructor(host: SessionsHost, output: Output, fairTurns: FairTurns, returns: Returns) {
+  constructor(host: Parts, output: Output, fairTurns: FairTurns, returns: Returns) {
     this.world = host.world;
     this.config = host.config;
     this.settings = host.settings;

@@ -1,26 +1,20 @@
 import { tlsSettingsOf } from '../base/tls-settings.ts';
-import type { Settings } from '../config/settings.ts';
 import type { Configuration } from '../raft/configuration.ts';
 import type { LifeOrders } from '../replica/proof-of-life.ts';
 import type { Replica } from '../replica/replica.ts';
-import type { ServerEvents } from './node/events.ts';
+import type { Shared } from './node/shared.ts';
 
 const VOUCH_INTERVAL = 1000;
 
-interface VoucherHost {
-  readonly events: ServerEvents;
-  readonly settings: Settings;
-}
-
 /** Keeps the second thread informed, which tells the other nodes that this one is alive. */
 export class Voucher {
-  readonly #host: VoucherHost;
+  readonly #host: Pick<Shared, 'events' | 'settings'>;
   readonly #tell: (orders: LifeOrders) => void;
   #told = '';
   #members: Configuration | null = null;
   #vouchedAt: number = Number.NEGATIVE_INFINITY;
 
-  constructor(host: VoucherHost, tell: (orders: LifeOrders) => void) {
+  constructor(host: Pick<Shared, 'events' | 'settings'>, tell: (orders: LifeOrders) => void) {
     this.#host = host;
     this.#tell = tell;
     host.events.memberTick.add((replica) => this.#vouch(replica));

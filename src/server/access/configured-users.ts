@@ -11,7 +11,6 @@ import {
   isReported,
   type UserSource,
 } from '../../commands/acl/user-sources.ts';
-import type { CommandTable } from '../../commands/command-table.ts';
 import { level1Rules } from '../../commands/level-1/acl-rules.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
@@ -20,10 +19,7 @@ import { hashOfPassword } from '../../world/proof.ts';
 import type { Shared } from '../node/shared.ts';
 import { aclFilePath, readUserFile, writeUserFile } from './user-file.ts';
 
-export interface UsersHost
-  extends Pick<Shared, 'config' | 'settings' | 'logger' | 'world' | 'node'> {
-  readonly table: CommandTable;
-}
+export type UsersHost = Pick<Shared, 'config' | 'settings' | 'logger' | 'world' | 'node' | 'table'>;
 
 type Users = UserSource['users'];
 

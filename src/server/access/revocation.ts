@@ -3,7 +3,7 @@ import { User } from '../../commands/acl/user.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
-import type { Node } from '../node/node.ts';
+import type { Shared } from '../node/shared.ts';
 import type { Clients } from '../session/clients.ts';
 import type { Session } from '../session/session.ts';
 import type { UserTable } from './user-table.ts';
@@ -11,11 +11,6 @@ import type { UserTable } from './user-table.ts';
 /** For clients whose user has just been deleted. */
 export const NOBODY: User = new User();
 const LISTENING = ['channel', 'pattern', 'shard'] as const;
-
-interface RevocationHost {
-  readonly clients: Clients;
-  readonly node: Node;
-}
 
 interface UsersChange {
   readonly users: UserTable;
@@ -31,7 +26,7 @@ interface UsersChange {
 
 /** Ends the connections, logins and waits that the users no longer allow. */
 export function revokeSessions(
-  { clients, node }: RevocationHost,
+  { clients, node }: Pick<Shared, 'clients' | 'node'>,
   { users, keyspace, gone, keepsLogins, assumed }: UsersChange,
 ): void {
   for (const { session } of [...(keepsLogins ? clients.engaged() : clients.all())]) {

@@ -3,6 +3,7 @@ import { clientTracking } from '../../commands/connection/client-tracking.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import type { Shared } from '../node/shared.ts';
+import type { ProxyClient } from '../proxy/client.ts';
 import { type ProxiedCommand, queueOf } from '../proxy/client-queue.ts';
 import type { Session } from '../session/session.ts';
 import { lastWait, type Wait } from '../session/wait.ts';
@@ -13,9 +14,9 @@ import type { WaitingList } from './waiting.ts';
 const MAX_WAIT = 250;
 const MAX_SLOW_START_WAIT = 1000;
 
-export interface CatchUpHost extends Pick<Shared, 'node' | 'clients' | 'events'> {
+interface Parts extends Pick<Shared, 'node' | 'clients' | 'events'> {
   readonly waiting: WaitingList;
-  readonly proxy: { readonly leaderApplied: number; readonly member: object };
+  readonly proxy: Pick<ProxyClient, 'leaderApplied' | 'member'>;
 }
 
 /**
@@ -24,9 +25,9 @@ export interface CatchUpHost extends Pick<Shared, 'node' | 'clients' | 'events'>
  * wait until this node has applied all that it has answered.
  */
 export class CatchUp {
-  readonly #host: CatchUpHost;
+  readonly #host: Parts;
 
-  constructor(host: CatchUpHost) {
+  constructor(host: Parts) {
     this.#host = host;
     host.events.turnEnded.add(() => host.waiting.wake('catch-up'));
   }

@@ -21,7 +21,7 @@ const EAGER_QUESTIONS = 64;
 
 const UNBLOCKED = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK');
 
-type CopiesHost = Pick<Shared, 'world' | 'config' | 'events' | 'node' | 'own' | 'services'>;
+type Parts = Pick<Shared, 'world' | 'config' | 'events' | 'node' | 'own' | 'services'>;
 
 /** A client that waits; there is at most one wait for each connection. */
 interface Wait {
@@ -41,7 +41,7 @@ interface Wait {
  * that wait.
  */
 export class CopyWaits {
-  readonly #host: CopiesHost;
+  readonly #host: Parts;
   #waits: Wait[] = [];
   /** Up to which entry each node has the log, the leader first, as far as this node knows. */
   #stored: readonly number[] = [];
@@ -51,7 +51,7 @@ export class CopyWaits {
   #eagerUntil = 0;
   #eagerQuestions = 0;
 
-  constructor(host: CopiesHost) {
+  constructor(host: Parts) {
     this.#host = host;
     host.events.turnEnded.add(this.#progressed);
   }

@@ -13,6 +13,7 @@ import { type ErrorReply, isError, QUEUED, type Reply } from '../../resp/reply.t
 import type { Access } from '../access/access.ts';
 import { NOT_SENT } from '../errors.ts';
 import { redirect } from '../node/redirect.ts';
+import type { Shared } from '../node/shared.ts';
 import { decodeCommand } from '../observe/carried.ts';
 import type { StalenessBound } from '../policy/staleness.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
@@ -23,11 +24,12 @@ import type { Receiver } from '../session/receiver.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { EARLIER_COMMANDS, lastWait, type Wait } from '../session/wait.ts';
 import { CatchUp } from './catch-up.ts';
+import type { NodeFacts } from './facts.ts';
 import type { FairTurns } from './fair-turns.ts';
 import { FollowerReads } from './follower-reads.ts';
 import { allGates } from './gates.ts';
 import { needsLeader } from './interceptor.ts';
-import { LocalCommands, type LocalCommandsHost } from './local-commands.ts';
+import { LocalCommands } from './local-commands.ts';
 import { Pause } from './pause.ts';
 import type { Reads } from './reads.ts';
 import { firstKeySlot } from './redirect-slot.ts';
@@ -35,16 +37,17 @@ import { isRepeatable } from './repeats.ts';
 import { Router, type RouterHost } from './router.ts';
 import type { Task } from './task.ts';
 import { TaskMaker } from './task-maker.ts';
-import { holds, waitInsteadOf } from './waiting.ts';
+import { holds, type WaitingList, waitInsteadOf } from './waiting.ts';
 import { Writes } from './writes.ts';
 
-export type DispatchHost = LocalCommandsHost &
-  RouterHost & {
-    readonly reads: Reads;
-    readonly access: Access;
-    readonly pubsub: Exchange;
-    readonly staleness: StalenessBound;
-  };
+interface Parts extends Shared, RouterHost {
+  readonly waiting: WaitingList;
+  readonly facts: NodeFacts;
+  readonly reads: Reads;
+  readonly access: Access;
+  readonly pubsub: Exchange;
+  readonly staleness: StalenessBound;
+}
 
 /**
  * Takes a command through five steps: look it up, check it, choose its node, append or read, and reply.
@@ -52,7 +55,7 @@ export type DispatchHost = LocalCommandsHost &
  */
 export class Dispatcher {
   readonly pause: Pause;
-  readonly #host: DispatchHost;
+  readonly #host: Parts;
   readonly #catchUp: CatchUp;
   readonly #tasks: TaskMaker;
   readonly #local: LocalCommands;
@@ -62,7 +65,7 @@ export class Dispatcher {
   readonly #admission: ScriptAdmission;
   readonly #writes: Writes;
 
-  constructor(host: DispatchHost, fairTurns: FairTurns) {
+  constructor(host: Parts, fairTurns: FairTurns) {
     this.pause = new Pause(host.world, () => host.waiting.wake('pause'));
     this.#host = host;
     this.#catchUp = new CatchUp(host);

@@ -4,6 +4,7 @@ import { storedSettings } from '../../commands/policy/settings.ts';
 import { EMPTY_BYTES } from '../../keyspace/state.ts';
 import type { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
+import type { Access } from '../access/access.ts';
 import { MEMORY_FULL } from '../errors.ts';
 import { Evictor, type EvictorHost } from '../eviction/evictor.ts';
 import { evictionOrder } from '../eviction/victims.ts';
@@ -21,13 +22,15 @@ const TELL_CHANGE = 1 / 8;
 /** In ms: between two reports of the measured limit, which swings under load. */
 const TELL_LIMIT_INTERVAL = 60_000;
 
-interface FactsHost extends Shared, Pick<EvictorHost, 'backpressure'> {
-  readonly access: GateFacts['access'];
+interface Parts
+  extends EvictorHost,
+    Pick<Shared, 'config' | 'logger' | 'table' | 'clients' | 'statistics'> {
+  readonly access: Pick<Access, 'refuse'>;
 }
 
 /** The conditions that decide whether this node accepts a command: memory, disk, replicas, a leader. */
 export class NodeFacts implements GateFacts {
-  readonly #server: FactsHost;
+  readonly #server: Parts;
   #leaderSeenAt: MonotonicMs;
   readonly memory: MemoryGuard;
   readonly replyRoom: ReplyRoom = new ReplyRoom({
@@ -45,7 +48,7 @@ export class NodeFacts implements GateFacts {
   readonly showsCluster: boolean;
   readonly isReader: boolean;
 
-  constructor(server: FactsHost) {
+  constructor(server: Parts) {
     this.showsCluster = server.config.owner !== null && server.settings.clusterEnabled;
     this.isReader = server.settings.raftReader;
     this.#server = server;

@@ -15,11 +15,11 @@ const MAX_SLICES = 8;
 /** The reads before a write may take as long as so many turns. Then one more round trip matters little. */
 const READ_TURNS = 5;
 
-type FairTurnsHost = Pick<Shared, 'world' | 'node' | 'events' | 'statistics'>;
+type Parts = Pick<Shared, 'world' | 'node' | 'events' | 'statistics'>;
 
 /** Divides each turn, and the backlog of entries, among the clients that send long pipelines. */
 export class FairTurns implements Scheduler<Session> {
-  readonly #host: FairTurnsHost;
+  readonly #host: Parts;
   slice: number = LIMITS.turnMicroseconds;
   #now = 0;
   #period = 0;
@@ -38,7 +38,7 @@ export class FairTurns implements Scheduler<Session> {
   #applyTime = 0;
   readonly #backlog: BacklogTarget = new BacklogTarget();
 
-  constructor(host: FairTurnsHost) {
+  constructor(host: Parts) {
     this.#host = host;
     host.events.turnEnded.add((replica) => {
       if (this.#timed !== NO_INDEX) this.#trackCommit(replica);

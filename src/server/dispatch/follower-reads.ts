@@ -5,7 +5,8 @@ import type { Replica } from '../../replica/replica.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
 import { isError } from '../../resp/reply.ts';
 import { NO_SLOT } from '../../slots/key-slot.ts';
-import type { Observer } from '../observe/observer.ts';
+import type { Access } from '../access/access.ts';
+import type { Shared } from '../node/shared.ts';
 import { isLockedSince, type StalenessBound } from '../policy/staleness.ts';
 import { isForLeader } from '../scripts/on-follower.ts';
 import type { Session } from '../session/session.ts';
@@ -13,19 +14,18 @@ import type { Reads } from './reads.ts';
 import type { Task } from './task.ts';
 import type { TaskMaker } from './task-maker.ts';
 
-interface FollowerReadsHost {
-  readonly statistics: { readonly observer: Observer };
+interface Parts extends Pick<Shared, 'statistics'> {
   readonly reads: Reads;
   readonly staleness: StalenessBound;
-  readonly access: { rights(session: Session): object | null };
+  readonly access: Pick<Access, 'rights'>;
 }
 
 /** Starts the reads that a follower answers from its own dataset. */
 export class FollowerReads {
-  readonly #host: FollowerReadsHost;
+  readonly #host: Parts;
   readonly #tasks: TaskMaker;
 
-  constructor(host: FollowerReadsHost, tasks: TaskMaker) {
+  constructor(host: Parts, tasks: TaskMaker) {
     this.#host = host;
     this.#tasks = tasks;
   }

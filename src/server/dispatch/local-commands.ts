@@ -21,7 +21,7 @@ import { holds, type WaitingList, waitInsteadOf } from './waiting.ts';
 /** Local commands with these flags answer later or not at all, so they cannot be sent through the log. */
 const NEVER_FORCED: readonly CommandFlag[] = ['admin', 'module', 'no_auth', 'write'];
 
-export interface LocalCommandsHost extends Shared {
+interface Parts extends Pick<Shared, 'node' | 'table' | 'statistics' | 'onBug'> {
   readonly waiting: WaitingList;
   readonly facts: NodeFacts;
   readonly held: ElectionHold;
@@ -29,12 +29,12 @@ export interface LocalCommandsHost extends Shared {
 
 /** Runs the commands that are about a connection or this node, such as SELECT and INFO. */
 export class LocalCommands {
-  readonly #host: LocalCommandsHost;
+  readonly #host: Parts;
   readonly #tasks: TaskMaker;
   readonly #pause: Pause;
   readonly #catchUp: CatchUp;
 
-  constructor(host: LocalCommandsHost, tasks: TaskMaker, pause: Pause, catchUp: CatchUp) {
+  constructor(host: Parts, tasks: TaskMaker, pause: Pause, catchUp: CatchUp) {
     this.#host = host;
     this.#tasks = tasks;
     this.#pause = pause;

@@ -3,27 +3,20 @@ import { Prng } from '../../base/prng.ts';
 import { Budget, Overspent, readBytesFor } from '../../budget/budget.ts';
 import { runAs } from '../../commands/acl/internal-users.ts';
 import type { DataCommand, RunContext, ScriptNode, Stopwatch } from '../../commands/command.ts';
-import type { CommandTable } from '../../commands/command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { loadingRefusal } from '../../commands/loading.ts';
 import { StepContext } from '../../commands/step.ts';
 import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
-import type { Message } from '../../keyspace/outbox.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { type ErrorReply, type Reply, WaitReply } from '../../resp/reply.ts';
-import type { World } from '../../world/world.ts';
+import { type Reply, WaitReply } from '../../resp/reply.ts';
+import type { Shared } from '../node/shared.ts';
 import { wordsOf } from '../observe/words.ts';
+import type { Exchange } from '../pubsub/exchange.ts';
 import { askNode } from '../scripts/ask-node.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 
-export interface ReadRunnerHost {
-  readonly world: World;
-  readonly table: CommandTable;
-  /** Sends messages to the subscribers of all nodes. */
-  readonly pubsub: { publish(messages: readonly Message[]): void };
-  readonly statistics: { readonly observer: Stopwatch };
-  /** A read changes nothing, so a bug in one need not stop the node: its client gets an error. */
-  onBug(command: string, error: unknown): ErrorReply;
+export interface ReadRunnerHost extends Pick<Shared, 'world' | 'table' | 'statistics' | 'onBug'> {
+  readonly pubsub: Pick<Exchange, 'publish'>;
 }
 
 /**
@@ -121,6 +114,7 @@ export class ReadRunner {
       return reply instanceof WaitReply ? (command.blocking?.empty ?? null) : reply;
     } catch (error) {
       if (error instanceof Overspent) return error.reply;
+      // A read changes nothing, so a bug in one need not stop the node: its client gets an error.
       return this.#host.onBug(command.name, error);
     }
   }

@@ -11,17 +11,18 @@ import { OUTAGE_TEXTS } from '../../base/protocol-texts.ts';
 import type { DataCommand, KeySpec } from '../../commands/command.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import type { Settings } from '../../config/settings.ts';
-import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
+import type { Access } from '../access/access.ts';
 import { NO_LEADER, NOT_RUN_HERE } from '../errors.ts';
 import { holdHasEnded } from '../node/hold-time.ts';
 import { redirect } from '../node/redirect.ts';
 import type { Shared } from '../node/shared.ts';
 import { decodeCommand } from '../observe/carried.ts';
 import type { ProxyClient } from '../proxy/client.ts';
+import type { Exchange } from '../pubsub/exchange.ts';
 import { REPLY_OF_READ } from '../session/reply-state.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { storedBy } from './copies.ts';
@@ -31,19 +32,13 @@ import { routeOf, slotOf } from './redirect-slot.ts';
 
 const NO_QUORUM = new ErrorReply(`TIMEOUT ${OUTAGE_TEXTS.noQuorum}`);
 
-interface ReadsHost
+interface Parts
   extends ReadRunnerHost,
     Pick<Shared, 'events' | 'config' | 'settings' | 'clients' | 'services'> {
   readonly facts: Pick<NodeFacts, 'evictor'>;
-  readonly proxy: ProxyClient;
-  readonly access: {
-    refuseLate(pending: PendingReply, args: Args): ErrorReply | null;
-    restricts(pending: PendingReply): boolean;
-  };
-  readonly pubsub: ReadRunnerHost['pubsub'] & {
-    /** The dataset has come. */
-    attach(keyspace: Keyspace): void;
-  };
+  readonly proxy: Pick<ProxyClient, 'forward'>;
+  readonly access: Pick<Access, 'refuseLate' | 'restricts'>;
+  readonly pubsub: Pick<Exchange, 'attach' | 'publish'>;
 }
 
 interface Parked {
@@ -54,7 +49,7 @@ interface Parked {
 /** Reads: one barrier for all that arrive in a turn, run when it is confirmed and applied. */
 export class Reads {
   readonly #world: World;
-  readonly #host: ReadsHost;
+  readonly #host: Parts;
   #attached: { readonly replica: Replica; readonly runner: ReadRunner } | null = null;
   /** The barrier of this turn; 0 until a read needs one. */
   #barrier = 0;
@@ -71,7 +66,7 @@ export class Reads {
   /** Reads that this node has taken as a follower. */
   onFollower = 0;
 
-  constructor(host: ReadsHost) {
+  constructor(host: Parts) {
     this.#world = host.world;
     this.#host = host;
     host.events.tick.add(() =>

@@ -16,10 +16,7 @@ const RETRY_DELAY = 100;
 /** Beyond this elements are dropped: so many cannot be taken while there is no leader. */
 const MAX_RETURNS = 100_000;
 
-type ReturnsHost = Pick<
-  Shared,
-  'world' | 'logger' | 'node' | 'table' | 'events' | 'own' | 'services'
->;
+type Parts = Pick<Shared, 'world' | 'logger' | 'node' | 'table' | 'events' | 'own' | 'services'>;
 
 interface Return {
   readonly db: number;
@@ -31,12 +28,12 @@ interface Return {
  * them: it may hang up between the entry that feeds it and its apply.
  */
 export class Returns {
-  readonly #host: ReturnsHost;
+  readonly #host: Parts;
   /** Each key has its own queue, whose head is running. So a group that is down delays no other. */
   readonly #queues: Map<string, Return[]> = new Map();
   #count = 0;
 
-  constructor(host: ReturnsHost) {
+  constructor(host: Parts) {
     this.#host = host;
     host.events.memberTick.add(({ blocked }) => blocked.endGone());
     host.events.closing.add(() => {

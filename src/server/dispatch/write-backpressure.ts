@@ -2,7 +2,7 @@ import type { Shared } from '../node/shared.ts';
 import type { Wait } from '../session/wait.ts';
 import type { NodeFacts } from './facts.ts';
 
-interface BackpressureHost extends Pick<Shared, 'node' | 'settings' | 'events' | 'waiting'> {
+interface Parts extends Pick<Shared, 'node' | 'settings' | 'events' | 'waiting'> {
   readonly facts: Pick<NodeFacts, 'awaitsEviction' | 'evictor' | 'logRefusal'>;
 }
 
@@ -12,12 +12,12 @@ interface BackpressureHost extends Pick<Shared, 'node' | 'settings' | 'events' |
  * dropped: the writers' sockets fill up, and clients that do not write notice nothing.
  */
 export class WriteBackpressure {
-  readonly #server: BackpressureHost;
+  readonly #server: Parts;
   #isFull = false;
   /** Whether search indexes lag behind the applied writes. */
   awaitsIndexes = false;
 
-  constructor(server: BackpressureHost) {
+  constructor(server: Parts) {
     this.#server = server;
     server.events.turnEnded.add(() => this.#resumeIfDrained());
   }

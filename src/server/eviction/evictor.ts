@@ -1,13 +1,11 @@
 import { type LogIndex, NO_INDEX, NO_TERM, type Term } from '../../base/ids.ts';
 import { EVICT } from '../../commands/keys/evict.ts';
-import type { Settings } from '../../config/settings.ts';
 import { EMPTY_BYTES } from '../../keyspace/state.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import type { BackgroundTask, Slice } from '../../world/background/budget.ts';
-import type { World } from '../../world/world.ts';
-import type { ServerEvents } from '../node/events.ts';
-import type { IndexMemory, Services } from '../node/services/services.ts';
+import type { IndexMemory } from '../node/services/services.ts';
+import type { Shared } from '../node/shared.ts';
 import { evictable, evictionOrder, Victims } from './victims.ts';
 
 /** Writes wait while the dataset is above the limit by more than this part of it. */
@@ -15,14 +13,9 @@ const TOLERATED_PART = 1 / 64;
 /** Keys at once: with few, a slow network would free memory more slowly than clients fill it. */
 const MAX_CHOSEN = 8000;
 
-export interface EvictorHost {
-  readonly services: Services;
-  readonly world: World;
-  readonly events: ServerEvents;
-  readonly settings: Settings;
-  readonly node: { readonly replica: Replica | null };
+export interface EvictorHost
+  extends Pick<Shared, 'world' | 'settings' | 'events' | 'node' | 'services' | 'now'> {
   readonly backpressure: { readonly awaitsIndexes: boolean };
-  now(): number;
 }
 
 /**

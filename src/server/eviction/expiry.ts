@@ -7,15 +7,13 @@ import type { Shared } from '../node/shared.ts';
 /** About what deleting a key takes when the entry is applied. */
 const KEY_MICROSECONDS = 2;
 
-type ExpiryHost = Pick<Shared, 'world' | 'node' | 'events'>;
-
 /** When more keys have expired than one entry deletes, the leader appends time entries for the rest. */
 export class ExpiryBacklog implements BackgroundTask {
   readonly name = 'expiry';
-  readonly #host: ExpiryHost;
+  readonly #host: Pick<Shared, 'world' | 'node' | 'events'>;
   #lastEntry: LogIndex = NO_INDEX;
 
-  constructor(host: ExpiryHost) {
+  constructor(host: Pick<Shared, 'world' | 'node' | 'events'>) {
     this.#host = host;
     host.events.turnEnded.add((replica) => {
       if (this.#isDue(replica)) host.world.background.runSoon(this);

@@ -17,12 +17,14 @@ import {
   NO_CLUSTER,
   READER_CANNOT_LEAD,
 } from '../errors.ts';
-import { Bootstrap, type BootstrapHost } from '../node/bootstrap/bootstrap.ts';
-import { Members } from '../node/members.ts';
+import { Bootstrap } from '../node/bootstrap/bootstrap.ts';
+import { Members, type MembersHost } from '../node/members.ts';
 import type { PeerDoor } from '../node/peer-door.ts';
 import { redirect } from '../node/redirect.ts';
+import type { Shared } from '../node/shared.ts';
 import { Explicit } from '../session/internal.ts';
 import type { Session } from '../session/session.ts';
+import type { Status } from '../status/status.ts';
 import { awaitSuccessor } from './successor.ts';
 
 /** A transfer waits for so many election timeouts until its target has replayed its log. */
@@ -40,15 +42,15 @@ interface Transfer {
   readonly timer: Timer;
 }
 
-interface AdminHost extends BootstrapHost {
+interface Parts extends MembersHost, Pick<Shared, 'waiting' | 'services'> {
   readonly peerDoor: PeerDoor;
   readonly reads: Reads;
-  readonly status: { readonly leaderReturn: { successor(replica: Replica): NodeId } };
+  readonly status: Pick<Status, 'leaderReturn'>;
 }
 
 /** RAFT.* administration on this node. */
 export class Admin implements RaftAdmin {
-  readonly #server: AdminHost;
+  readonly #server: Parts;
   readonly #table: CommandTable;
   readonly #members: Members;
   readonly bootstrap: Bootstrap;
@@ -57,7 +59,7 @@ export class Admin implements RaftAdmin {
   /** A command is running for RAFT.DEBUG EXEC. */
   isExecuting = false;
 
-  constructor(server: AdminHost, table: CommandTable) {
+  constructor(server: Parts, table: CommandTable) {
     this.#server = server;
     this.#table = table;
     this.#members = new Members(server);

@@ -15,14 +15,14 @@ const NONE = new ErrorReply('ERR no backup is in progress on this connection');
 
 /** The backups that this node's clients are taking. */
 export class Backups implements LocalBackups {
-  readonly #server: Shared;
+  readonly #server: Pick<Shared, 'world' | 'logger' | 'node'>;
   /** By session id. */
   readonly #runs: Map<number, BackupRun> = new Map();
   #timer: Timer | null = null;
   /** When a client last read one to its end, by the wall clock. */
   lastCompletedAt: number | null = null;
 
-  constructor(server: Shared) {
+  constructor(server: Pick<Shared, 'world' | 'logger' | 'node'>) {
     this.#server = server;
   }
 

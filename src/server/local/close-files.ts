@@ -5,8 +5,10 @@ import type { Shared } from '../node/shared.ts';
 /** Milliseconds that a stopping server waits for its files to close. */
 const CLOSE_TIMEOUT = 3000;
 
+type Parts = Pick<Shared, 'world' | 'config' | 'logger' | 'node' | 'services'>;
+
 /** The last step of a shutdown. Everything acknowledged is already stored, so it may give up. */
-export function closeFiles(host: Shared, archive: boolean, done: (isClean: boolean) => void): void {
+export function closeFiles(host: Parts, archive: boolean, done: (isClean: boolean) => void): void {
   const { world, logger, node, services } = host;
   const timeout = world.timers.after(CLOSE_TIMEOUT, () => {
     logger.warning('Timed out waiting for the disk: exiting without closing the files');
@@ -30,7 +32,7 @@ export function closeFiles(host: Shared, archive: boolean, done: (isClean: boole
 }
 
 /** A removed node starts afresh. If it then founded a group, it would load the keys of its former one. */
-function archiveRedisData({ world: { files }, config, node, logger }: Shared): void {
+function archiveRedisData({ world: { files }, config, node, logger }: Parts): void {
   if (node.replica === null) return;
   for (
     let path = redisDataPath(config, files);

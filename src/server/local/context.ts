@@ -26,7 +26,7 @@ const NOT_IN_TRANSACTION = new ErrorReply(
 );
 const NO_REPLY_OF_ITS_OWN = new ErrorReply('ERR command has no reply of its own');
 
-type ContextHost = Pick<Shared, 'statistics' | 'touch' | 'onBug'>;
+type Parts = Pick<Shared, 'statistics' | 'touch' | 'onBug'>;
 
 type RunLocal = (command: LocalCommand, context: LocalContext, args: Args) => Reply | Deferred;
 
@@ -37,16 +37,11 @@ export class LocalServices {
   readonly table: CommandTable;
   readonly node: LocalView;
   readonly transactions: Transactions;
-  readonly server: ContextHost;
+  readonly server: Parts;
   /** How the port runs a local command. */
   readonly runLocal: RunLocal;
 
-  constructor(
-    server: ContextHost,
-    table: CommandTable,
-    node: LocalView,
-    runLocal: RunLocal = AS_IT_IS,
-  ) {
+  constructor(server: Parts, table: CommandTable, node: LocalView, runLocal: RunLocal = AS_IT_IS) {
     this.runLocal = runLocal;
     this.server = server;
     this.table = table;

@@ -3,10 +3,11 @@ import type { Config } from '../../config/config.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
-import type { Pause } from '../dispatch/pause.ts';
+import type { Access } from '../access/access.ts';
 import type { Shared } from '../node/shared.ts';
 import { endWaits, type WaitsHost } from '../session/end-waits.ts';
 import type { Session } from '../session/session.ts';
+import type { InfoSource } from './info-sections.ts';
 import { awaitSuccessor } from './successor.ts';
 
 const NOT_STOPPING = new ErrorReply('ERR No shutdown in progress.');
@@ -24,10 +25,12 @@ export interface Asker {
   readonly done: (reply: Reply) => void;
 }
 
-export interface ShutdownHost extends Shared, WaitsHost {
-  readonly dispatcher: { readonly pause: Pick<Pause, 'holdForStop' | 'endHoldForStop'> };
-  readonly status: { readonly leaderReturn: { successor(replica: Replica): NodeId } };
-}
+export type ShutdownHost = WaitsHost &
+  Pick<
+    Shared,
+    'world' | 'settings' | 'logger' | 'events' | 'node' | 'waiting' | 'services' | 'now'
+  > &
+  Pick<InfoSource, 'dispatcher' | 'status'>;
 
 /**
  * Graceful stop: leadership goes to a follower in the preferred zone or else the most advanced one, clients
@@ -238,10 +241,7 @@ function mayHandOver({ isLeader, raft }: Replica): boolean {
  * Whether a removed node goes on as an empty server, as in Redis Cluster. Not if it would then found or join
  * a cluster by itself, or be open because its logins were only in the dataset.
  */
-export function mayRestartEmpty(
-  { settings, userLines }: Config,
-  access: { readonly isForAll: boolean },
-): boolean {
+export function mayRestartEmpty({ settings, userLines }: Config, access: Access): boolean {
   const { clusterEnabled, raftPeers, raftInit, requirepass, aclfile } = settings;
   const keepsLogins =
     access.isForAll || requirepass !== '' || aclfile !== '' || userLines.length > 0;

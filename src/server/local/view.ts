@@ -22,6 +22,7 @@ import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import { rewriteFile } from '../../world/rewrite-file.ts';
 import type { Access } from '../access/access.ts';
 import { CopyWaits } from '../dispatch/copies.ts';
+import type { Demotion } from '../dispatch/demotion.ts';
 import { missing } from '../errors.ts';
 import type { ServerEnd } from '../node/shared.ts';
 import { REDACTED } from '../observe/words.ts';
@@ -38,8 +39,7 @@ import { NOT_STOPPED, type Shutdown } from './shutdown.ts';
 type Parameters = readonly (readonly [name: string, value: string])[];
 
 export interface ViewHost extends InfoSource {
-  readonly access: LocalUsers & Pick<Access, 'logInLater' | 'denialCounts'>;
-  readonly demotion: { roleChecked(): void };
+  readonly demotion: Demotion;
   readonly lifecycle: ServerEnd & { readonly shutdown: Shutdown };
 }
 

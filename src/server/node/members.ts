@@ -20,7 +20,7 @@ import { isInUse } from '../../slots/directory.ts';
 import { ALREADY_MEMBER, NO_CLUSTER, READER_NEEDS_LEVEL } from '../errors.ts';
 import { importerAmong, redisDataMark } from './bootstrap/redis-data.ts';
 import { Join, type Welcome } from './join.ts';
-import { peerSetup } from './peer-setup.ts';
+import { type PeerHost, peerSetup } from './peer-setup.ts';
 import type { Shared } from './shared.ts';
 
 const JOIN_FAILED = new ErrorReply(
@@ -66,7 +66,9 @@ interface AutomaticJoin {
   log(text: string): void;
 }
 
-export interface MembersHost extends Shared {
+export interface MembersHost
+  extends PeerHost,
+    Pick<Shared, 'config' | 'logger' | 'events' | 'node' | 'lifecycle' | 'now' | 'address'> {
   /** Whether clients must log in. */
   readonly access: {
     readonly isForAll: boolean;

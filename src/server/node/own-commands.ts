@@ -16,7 +16,7 @@ interface RunOptions extends Partial<Identity>, Pick<Receiver, 'onOverdue'> {
   readonly principal?: Session | undefined;
 }
 
-interface OwnCommandsHost {
+interface Parts {
   readonly events: ServerEvents;
   readonly sessions: OwnSessionHost & { sessionClosed(session: Session): void };
   later(callback: () => void): void;
@@ -28,12 +28,12 @@ interface OwnCommandsHost {
  * The only other way is for a leader to append an entry itself (`replica/appender.ts`).
  */
 export class OwnCommands {
-  readonly #host: OwnCommandsHost;
+  readonly #host: Parts;
   readonly #idle: OwnSession[] = [];
   readonly #arrived: (() => void)[] = [];
   isClosed = false;
 
-  constructor(host: OwnCommandsHost) {
+  constructor(host: Parts) {
     this.#host = host;
     host.events.turnEnded.add(this.deliver);
     host.events.readsConfirmed.add(this.deliver);

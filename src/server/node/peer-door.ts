@@ -20,7 +20,7 @@ import type { Socket } from '../../world/world.ts';
 import { JOINING, NO_CLUSTER, NOAUTH } from '../errors.ts';
 import type { Connection, Upgraded } from '../session/connection.ts';
 import type { Session } from '../session/session.ts';
-import type { FoundingGuard } from './bootstrap/founding-guard.ts';
+import type { Bootstrap } from './bootstrap/bootstrap.ts';
 import type { CopyGuard } from './copies/copy-guard.ts';
 import type { Inquiry } from './copies/inquiry.ts';
 import type { Node } from './node.ts';
@@ -51,22 +51,25 @@ interface Call {
   readonly node: Node;
 }
 
-interface PeerDoorHost extends Shared {
-  readonly admin: { readonly bootstrap: { readonly guard: FoundingGuard } };
+type Parts = Pick<
+  Shared,
+  'world' | 'settings' | 'logger' | 'events' | 'node' | 'clients' | 'services'
+> & {
+  readonly admin: { readonly bootstrap: Bootstrap };
   readonly copies: CopyGuard;
   readonly proxyLinks: { open(socket: Socket, from: NodeId): Upgraded };
   readonly status: { accept(socket: Socket, isForThisNode: boolean): Upgraded };
-}
+};
 
 /** Lets other nodes in: RAFT.PEER, as {@link PeerHello} describes. Without a proof no link is opened. */
 export class PeerDoor {
-  readonly #server: PeerDoorHost;
+  readonly #server: Parts;
   /** Sessions that were challenged and have not answered yet. */
   readonly #greetings: WeakMap<Session, Greeting & Call> = new WeakMap();
   /** Inbound consensus and priority links. */
   readonly #inbound: Set<PeerInbound> = new Set();
 
-  constructor(server: PeerDoorHost) {
+  constructor(server: Parts) {
     this.#server = server;
     server.events.tick.add(() => this.#acknowledge());
   }

@@ -1,5 +1,6 @@
 import type { DelayCause } from '../../base/delay-causes.ts';
 import type { LongTurnsOfCause } from '../../commands/observer.ts';
+import type { Replica } from '../../replica/replica.ts';
 import type { TaskName } from '../../world/background/budget.ts';
 import type { World } from '../../world/world.ts';
 import { isExec } from './carried.ts';
@@ -29,12 +30,7 @@ export function reportCommand({ meter }: World, name: string, milliseconds: numb
   else meter?.add(cause, milliseconds);
 }
 
-interface LongTurnsHost {
-  readonly world: World;
-  readonly node: {
-    readonly replica: { readonly snapshots: { readonly isLoading: boolean } } | null;
-  };
-}
+type Parts = { readonly world: World; readonly node: { readonly replica: Replica | null } };
 
 const NONE: LongTurnsOfCause = { count: 0, total: 0, longest: 0, command: '', lastAt: 0 };
 
@@ -46,7 +42,7 @@ export class LongTurns {
   readonly sinceReset: Map<DelayCause, LongTurnsOfCause> = new Map();
 
   /** `interval`: how often the caller requests the end of a turn from the meter, in ms. */
-  watch({ world, node }: LongTurnsHost, interval: number): void {
+  watch({ world, node }: Parts, interval: number): void {
     const { meter, background, clock } = world;
     if (meter === undefined) return;
     background.onSlice = (name, microseconds) => meter.add(TASK_CAUSES[name], microseconds / 1000);

@@ -6,7 +6,7 @@ import type { LocalObserver, TimesOfCommand } from '../../commands/observer.ts';
 import { unwrapped } from '../../commands/transactions/wrappers.ts';
 import type { Config } from '../../config/config.ts';
 import type { Settings } from '../../config/settings.ts';
-import type { Accesses } from '../../keyspace/accesses.ts';
+import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
 import { type ErrorReply, isError } from '../../resp/reply.ts';
@@ -46,13 +46,9 @@ export interface ObserverHost {
   readonly world: World;
   readonly config: Config;
   readonly logger: Logger;
-  readonly node: {
-    readonly replica: { readonly keyspace: { readonly accesses: Accesses } } | null;
-  };
+  readonly node: { readonly replica: Replica | null };
   readonly pubsub: {
-    readonly tracking: {
-      hasRead(session: Session, command: Runnable, args: Args): void;
-    };
+    readonly tracking: { hasRead(session: Session, command: Runnable, args: Args): void };
   };
   readonly access: { deniedInScript(session: Session, command: Runnable, args: Args): void };
   readonly statistics: { countError(reply: ErrorReply): void };

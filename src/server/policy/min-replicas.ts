@@ -4,18 +4,13 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Shared } from '../node/shared.ts';
 import { isLoneVoter } from './lone-server.ts';
 
-export type MinReplicasHost = Pick<Shared, 'settings' | 'node' | 'services'>;
-
 /**
  * Whether this node leads with fewer responsive followers than `min-replicas-to-write`. A lone server
  * counts its PSYNC replicas, as Redis does, and needs none while it is a replica itself.
  */
-export function lacksReplicas(host: MinReplicasHost): boolean {
-  const {
-    settings,
-    node: { replica },
-  } = host;
-  const { minReplicasToWrite, minReplicasMaxLag } = settings;
+export function lacksReplicas(host: Pick<Shared, 'settings' | 'node' | 'services'>): boolean {
+  const { replica } = host.node;
+  const { minReplicasToWrite, minReplicasMaxLag } = host.settings;
   if (minReplicasToWrite === 0 || minReplicasMaxLag === 0 || replica?.isLeader !== true)
     return false;
   let good = 0;

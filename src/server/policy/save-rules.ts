@@ -5,16 +5,16 @@ import type { Shared } from '../node/shared.ts';
 /** Milliseconds before a failed snapshot is tried again. */
 const RETRY_DELAY = 5000;
 
-interface SaveRulesHost extends Shared {
+interface Parts extends Pick<Shared, 'world' | 'settings' | 'logger' | 'events' | 'node' | 'now'> {
   readonly saving: LocalSaving & { readonly changes: number };
 }
 
 /** Takes the snapshots, and with them the RDB files, that the `save` parameter asks for. */
 export class SaveRules {
-  readonly #host: SaveRulesHost;
+  readonly #host: Parts;
   #retryAt: number = Number.NEGATIVE_INFINITY;
 
-  constructor(host: SaveRulesHost) {
+  constructor(host: Parts) {
     this.#host = host;
     host.events.memberTick.add(() => this.#check());
   }

@@ -1,6 +1,5 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { type LogIndex, NO_INDEX, NO_NODE, NO_TERM, type Term } from '../../base/ids.ts';
-import type { CommandTable } from '../../commands/command-table.ts';
 import {
   formatRenames,
   type PolicyName,
@@ -12,7 +11,7 @@ import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Shared } from '../node/shared.ts';
-import { lacksReplicas, type MinReplicasHost } from './min-replicas.ts';
+import { lacksReplicas } from './min-replicas.ts';
 
 const NEEDS_LEVEL_2 = new ErrorReply(
   'ERR scripts are disabled: rename-command needs feature level 2 to apply to them. Upgrade all nodes',
@@ -21,14 +20,11 @@ const DIFFERENT_NAMES = new ErrorReply(
   "TRYAGAIN this node's rename-command lines do not apply to scripts yet. Use the same on all nodes",
 );
 
-type ScriptPolicyHost = MinReplicasHost &
-  Pick<Shared, 'config' | 'events'> & {
-    readonly table: CommandTable;
-  };
+type Parts = Pick<Shared, 'config' | 'settings' | 'table' | 'events' | 'node' | 'services'>;
 
 /** Every node runs a script, so the leader logs its settings that restrict scripts. */
 export class ScriptPolicy {
-  readonly #host: ScriptPolicyHost;
+  readonly #host: Parts;
   /** Only of commands that scripts can call: the secret name of CONFIG stays out of the log. */
   readonly #renames: string;
   /** The values as of this leader's last entry, which may not be applied yet. */
@@ -36,7 +32,7 @@ export class ScriptPolicy {
   #term: Term = NO_TERM;
   #index: LogIndex = NO_INDEX;
 
-  constructor(host: ScriptPolicyHost) {
+  constructor(host: Parts) {
     this.#host = host;
     host.events.memberTick.add((replica) => this.publish(replica));
     this.#renames = formatRenames(

@@ -21,7 +21,7 @@ interface Waiter {
   readonly done: () => void;
 }
 
-interface SharedSettingsHost extends Shared {
+interface Parts extends Pick<Shared, 'config' | 'logger' | 'events' | 'node' | 'own' | 'now'> {
   readonly reads: { readonly isCaughtUp: boolean };
 }
 
@@ -32,7 +32,7 @@ interface SharedSettingsHost extends Shared {
  * node until the next CONFIG SET.
  */
 export class SharedSettings {
-  readonly #host: SharedSettingsHost;
+  readonly #host: Parts;
   /** By parameter: what was last put into force. A CONFIG SET on the main port holds until that changes. */
   readonly #inForce: Map<string, string> = new Map();
   #settings: readonly StoredSetting[] = [];
@@ -46,7 +46,7 @@ export class SharedSettings {
   readonly #sent: Map<string, number> = new Map();
   readonly #waiters: Set<Waiter> = new Set();
 
-  constructor(host: SharedSettingsHost) {
+  constructor(host: Parts) {
     this.#host = host;
     host.events.turnEnded.add((replica) => {
       this.#refresh(replica);

@@ -3,21 +3,22 @@ import type { Instant } from '../../replica/reads/freshness.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Shared } from '../node/shared.ts';
+import type { Exchange } from '../pubsub/exchange.ts';
 
 /** A reader's bound in ms without `raft.max-staleness`. It outlasts an election between regions. */
 const READER_BOUND = 5000;
 
-interface Host extends Pick<Shared, 'world' | 'settings' | 'events'> {
-  readonly pubsub: { readonly tracking: { forgetAll(): void } };
+interface Parts extends Pick<Shared, 'world' | 'settings' | 'events'> {
+  readonly pubsub: Pick<Exchange, 'tracking'>;
 }
 
 /** Enforces `raft.max-staleness` on the reads that READONLY clients get from a follower. */
 export class StalenessBound {
-  readonly #host: Host;
+  readonly #host: Parts;
   /** It has been within its bound since it has last said that it is not. */
   #wasWithin = false;
 
-  constructor(host: Host) {
+  constructor(host: Parts) {
     this.#host = host;
     host.events.memberTick.add((replica) => {
       if (this.milliseconds > 0) this.#tick(replica);

@@ -6,6 +6,7 @@ import { notRun } from '../../commands/two-phase.ts';
 import { interruptedAt, interruption } from '../../replica/outcomes/interruption.ts';
 import { EncodedReply, ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { NO_REPLY_FROM_GROUP, NOT_SENT } from '../errors.ts';
+import type { Shared } from '../node/shared.ts';
 import { decodeCommand } from '../observe/carried.ts';
 import { BAD_REPLY, decoded } from '../session/decoded.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
@@ -24,7 +25,7 @@ import type { Verdict } from './in-doubt.ts';
 import type { Link, LinkEvents } from './link.ts';
 import { MemberLink, type MemberLinkHost } from './member-link.ts';
 import type { ProxyObservation } from './observation.ts';
-import { OverduePops, type OverduePopsHost } from './overdue-pops.ts';
+import { OverduePops } from './overdue-pops.ts';
 import {
   ANSWERED_LATE,
   HANDED_BACK,
@@ -74,8 +75,7 @@ export interface GroupRouting {
   readonly batches: { take(queue: ClientQueue): boolean; flush(): void };
 }
 
-export interface ProxyClientHost extends MemberLinkHost, OverduePopsHost {
-  touch(): void;
+interface Parts extends MemberLinkHost, Pick<Shared, 'own' | 'touch'> {
   readonly dispatcher: {
     /** This node leads: runs a command that no other node has run, in its place. */
     runHere(pending: PendingReply, body: Buffer): void;
@@ -98,7 +98,7 @@ type Next = Destination | ErrorReply | 'here';
  * 5. A command that no leader takes in time gets an error. TIMEOUT means that its outcome is unknown.
  */
 export class ProxyClient implements LinkEvents {
-  readonly #host: ProxyClientHost;
+  readonly #host: Parts;
   readonly #observation: ProxyObservation;
   readonly member: MemberLink;
   readonly fates: Fates;
@@ -122,7 +122,7 @@ export class ProxyClient implements LinkEvents {
     recovered: 0,
   };
 
-  constructor(host: ProxyClientHost, observation: ProxyObservation) {
+  constructor(host: Parts, observation: ProxyObservation) {
     this.#host = host;
     this.#observation = observation;
     this.member = new MemberLink(host, observation, this);

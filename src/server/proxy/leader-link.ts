@@ -7,8 +7,6 @@ import {
   type NodeId,
   type Term,
 } from '../../base/ids.ts';
-import type { Logger } from '../../base/logger.ts';
-import type { Settings } from '../../config/settings.ts';
 import {
   FRAME_ALIVE,
   FRAME_PROXY_CLOCK,
@@ -20,7 +18,7 @@ import {
 } from '../../replica/links/frame.ts';
 import { PeerLink, reconnectTime } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { World } from '../../world/world.ts';
+import type { Shared } from '../node/shared.ts';
 import { LeaderConnection } from './leader-connection.ts';
 import type { ProxyObservation } from './observation.ts';
 import { unpackNumbers } from './protocol.ts';
@@ -31,11 +29,7 @@ const SUSPECT_ELECTIONS = 0.25;
 /** Of the election timeout: a node that leads no more answers within this, unless it stands still. */
 const LEFT_FRACTION = 0.4;
 
-interface LeaderLinkHost {
-  readonly world: World;
-  readonly settings: Settings;
-  readonly logger: Logger;
-}
+type Parts = Pick<Shared, 'world' | 'settings' | 'logger'>;
 
 interface LeaderLinkEvents {
   /** Commands can be sent. */
@@ -49,7 +43,7 @@ interface LeaderLinkEvents {
 
 /** This node's proxy link to the leader, and earlier connections that may still bring replies. */
 export class LeaderLink {
-  readonly #host: LeaderLinkHost;
+  readonly #host: Parts;
   readonly #observation: ProxyObservation;
   readonly #events: LeaderLinkEvents;
   #link: PeerLink | null = null;
@@ -64,7 +58,7 @@ export class LeaderLink {
   refusedTerm: Term = NO_TERM;
   #reopensUntil = 0;
 
-  constructor(host: LeaderLinkHost, observation: ProxyObservation, events: LeaderLinkEvents) {
+  constructor(host: Parts, observation: ProxyObservation, events: LeaderLinkEvents) {
     this.#host = host;
     this.#observation = observation;
     this.#events = events;

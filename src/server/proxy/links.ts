@@ -3,7 +3,8 @@ import type { Replica } from '../../replica/replica.ts';
 import type { Socket } from '../../world/world.ts';
 import type { ServerEvents } from '../node/events.ts';
 import type { PendingReply } from '../session/session.ts';
-import { ProxyServer, type ProxyServerHost } from './server.ts';
+import type { ProxyServerHost } from './proxied-client.ts';
+import { ProxyServer } from './server.ts';
 
 /** Milliseconds between telling the other nodes this node's clock. */
 const CLOCK_INTERVAL = 10_000;

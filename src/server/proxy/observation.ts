@@ -1,12 +1,10 @@
-import { type FeatureLevel, FIRST_LEVEL } from '../../base/feature-level.ts';
-import type { CommandTable } from '../../commands/command-table.ts';
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { Settings } from '../../config/settings.ts';
 import { FRAME_PROXY_OBSERVE, type Frame, frameHead } from '../../replica/links/frame.ts';
 import { isError } from '../../resp/reply.ts';
+import type { Shared } from '../node/shared.ts';
 import { clientCommands, decodeCommand } from '../observe/carried.ts';
-import type { Observer } from '../observe/observer.ts';
-import type { Tracking } from '../pubsub/tracking.ts';
-import type { Clients } from '../session/clients.ts';
+import type { Exchange } from '../pubsub/exchange.ts';
 import { HIDES_OUTAGES, NO_LOOP, TRACK } from '../session/observation.ts';
 import type { Session } from '../session/session.ts';
 import type { ProxiedCommand } from './client-queue.ts';
@@ -21,17 +19,9 @@ export function slowThreshold({ slowlogLogSlowerThan: threshold }: Settings): nu
   return threshold < 0 ? NEVER_SLOW : Math.min(threshold, NEVER_SLOW);
 }
 
-interface ObservationHost {
-  readonly settings: Settings;
-  readonly table: CommandTable;
-  readonly clients: Clients;
-  now(): number;
-  readonly node: {
-    readonly level: FeatureLevel;
-    readonly replica: { readonly applied: number } | null;
-  };
-  readonly statistics: { readonly observer: Observer };
-  readonly pubsub: { readonly tracking: Tracking };
+interface Parts
+  extends Pick<Shared, 'settings' | 'table' | 'node' | 'clients' | 'statistics' | 'now'> {
+  readonly pubsub: Pick<Exchange, 'tracking'>;
 }
 
 /**
@@ -39,9 +29,9 @@ interface ObservationHost {
  * follower tells it what to observe, and gets events back.
  */
 export class ProxyObservation {
-  readonly #host: ObservationHost;
+  readonly #host: Parts;
 
-  constructor(host: ObservationHost) {
+  constructor(host: Parts) {
     this.#host = host;
   }
 

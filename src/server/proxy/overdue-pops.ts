@@ -13,7 +13,7 @@ const OVERDUE = new ErrorReply(
   'TIMEOUT an outage has held a pop far beyond its timeout, so it takes no element',
 );
 
-export type OverduePopsHost = Pick<Shared, 'own' | 'now'>;
+type Parts = Pick<Shared, 'own' | 'now'>;
 
 interface OverduePop {
   readonly keys: readonly string[];
@@ -41,10 +41,10 @@ export function overduePop(
  * If the keys are empty, the pop has timed out. Otherwise no reply is true, so the connection closes.
  */
 export class OverduePops implements Destination {
-  readonly #host: OverduePopsHost;
+  readonly #host: Parts;
   readonly #finish: (command: ProxiedCommand, reply: Reply) => void;
 
-  constructor(host: OverduePopsHost, finish: (command: ProxiedCommand, reply: Reply) => void) {
+  constructor(host: Parts, finish: (command: ProxiedCommand, reply: Reply) => void) {
     this.#host = host;
     this.#finish = finish;
   }

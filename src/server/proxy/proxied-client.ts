@@ -1,12 +1,6 @@
 import { assert, fail } from '../../base/assert.ts';
 import { SECOND_LEVEL } from '../../base/feature-level.ts';
-import {
-  type LogIndex,
-  type MonotonicMs,
-  NO_TERM,
-  type NodeId,
-  type Term,
-} from '../../base/ids.ts';
+import { type LogIndex, NO_TERM, type NodeId, type Term } from '../../base/ids.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { Queue } from '../../base/queue.ts';
 import { unwrapped } from '../../commands/transactions/wrappers.ts';
@@ -15,12 +9,12 @@ import { EntryHeader } from '../../replica/entry-header.ts';
 import { FRAME_PROXY_REPLY } from '../../replica/links/frame.ts';
 import { COPIED_BYTES, type FrameWriter } from '../../replica/links/frame-writer.ts';
 import { FIRST_FOREIGN_NODE } from '../../replica/outcomes/outcomes.ts';
-import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Socket } from '../../world/world.ts';
 import { NOT_RUN_HERE } from '../errors.ts';
+import type { Shared } from '../node/shared.ts';
 import { MAX_UNREAD_REPLY_BYTES } from '../session/bounds.ts';
 import {
   type ClientEvent,
@@ -40,7 +34,7 @@ import {
   type ProxyReplyHead,
 } from './protocol.ts';
 
-export interface ProxyServerHost {
+export interface ProxyServerHost extends Pick<Shared, 'node' | 'statistics' | 'now'> {
   newSession(transport: Transport): Session;
   sessionClosed(session: Session): void;
   dispatch(session: Session, args: Args): void;
@@ -50,10 +44,7 @@ export interface ProxyServerHost {
   leads(term: Term): boolean;
   /** The last entry applied here. */
   readonly applied: LogIndex;
-  now(): MonotonicMs;
-  readonly node: { readonly replica: Replica | null };
   readonly waiting: { remove(session: Session): void; count(reason: 'pause'): number };
-  readonly statistics: { proxiedCommands: number };
 }
 
 /** The link that a relayed client shares with others. */

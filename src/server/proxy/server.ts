@@ -31,8 +31,6 @@ import {
 } from './protocol.ts';
 import { ProxiedClient, type ProxyLink, type ProxyServerHost } from './proxied-client.ts';
 
-export type { ProxyServerHost };
-
 const NO_HEADER = Buffer.alloc(0);
 
 /** The leader's side of a proxy link: one session for each client of the other node. */

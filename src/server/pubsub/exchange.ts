@@ -7,8 +7,6 @@ import {
   type NodeId,
   previousIndex,
 } from '../../base/ids.ts';
-import type { Logger } from '../../base/logger.ts';
-import type { Config } from '../../config/config.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Message } from '../../keyspace/outbox.ts';
 import type {
@@ -19,14 +17,9 @@ import type {
 import type { Replica } from '../../replica/replica.ts';
 import type { PubSubEvents } from '../../replica/replica-setup.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
-import type { World } from '../../world/world.ts';
 import type { Access } from '../access/access.ts';
-import type { ServerEvents } from '../node/events.ts';
-import type { Node } from '../node/node.ts';
 import { redirect } from '../node/redirect.ts';
-import type { Services } from '../node/services/services.ts';
-import type { Execution } from '../observe/execution.ts';
-import type { Clients } from '../session/clients.ts';
+import type { Shared } from '../node/shared.ts';
 import { nodeProxies } from '../session/mode.ts';
 import type { Session } from '../session/session.ts';
 import { ClusterSubscriptions } from './cluster-subscriptions.ts';
@@ -43,22 +36,16 @@ const MAX_EARLY_MESSAGES = 10_000;
 /** Election timeouts for which subscribers wait at a node that gets no entries. */
 const STALLED_ELECTIONS = 10;
 
-interface ExchangeHost {
-  now(): number;
-  readonly world: World;
-  readonly config: Config;
-  readonly node: Node;
-  readonly logger: Logger;
-  readonly statistics: { readonly observer: { readonly execution: Execution } };
-  readonly clients: Clients;
+type Parts = Pick<
+  Shared,
+  'world' | 'config' | 'logger' | 'events' | 'node' | 'clients' | 'statistics' | 'services' | 'now'
+> & {
   readonly access: Pick<Access, 'rights'>;
-  readonly services: Services;
-  readonly events: ServerEvents;
-}
+};
 
 /** Takes messages, and word of subscribers, to the other nodes and back. */
 export class Exchange implements PubSubEvents {
-  readonly #server: ExchangeHost;
+  readonly #server: Parts;
   readonly subscriptions: Subscriptions = new Subscriptions({
     changed: (counts) => this.#tell({ isWhole: false, counts }),
     isThere: (node) => this.#server.node.replica?.peers.link(node as NodeId)?.connected === true,
@@ -102,7 +89,7 @@ export class Exchange implements PubSubEvents {
   /** Messages that came before this node had applied what was published before them. */
   readonly #early: { readonly message: Message; readonly after: LogIndex }[] = [];
 
-  constructor(server: ExchangeHost) {
+  constructor(server: Parts) {
     this.#server = server;
     this.tracking = new Tracking({
       client: (id) => server.clients.get(id)?.session,

@@ -6,28 +6,24 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { DISK_LOW } from '../../replica/space/verdict.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError } from '../../resp/reply.ts';
-import type { World } from '../../world/world.ts';
 import { MEMORY_FULL } from '../errors.ts';
-import type { Node } from '../node/node.ts';
+import type { Shared } from '../node/shared.ts';
 import { needsReplicas } from '../policy/min-replicas.ts';
 
 /** Once the node itself is full, scripts may add this part of its heap or disk reserve. */
 const GRACE_PART = 1 / 64;
 
-interface AdmissionHost {
-  readonly world: World;
-  readonly node: Node;
-  readonly settings: { readonly raftDiskReserve: number };
+interface Parts extends Pick<Shared, 'world' | 'settings' | 'node'> {
   readonly facts: { readonly growthRefusal: ErrorReply | null; readonly lacksReplicas: boolean };
 }
 
 /** Decides which scripts and transactions are refused as a whole while memory or replicas are short. */
 export class ScriptAdmission {
-  readonly #host: AdmissionHost;
+  readonly #host: Parts;
   /** The size of the dataset when the node became full; null while it is not. */
   #fullAt: number | null = null;
 
-  constructor(host: AdmissionHost) {
+  constructor(host: Parts) {
     this.#host = host;
   }
 

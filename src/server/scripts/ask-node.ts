@@ -4,15 +4,11 @@ import { NOT_ALLOWED } from '../../commands/scripting/local-commands.ts';
 import { StepContext } from '../../commands/step.ts';
 import type { Args } from '../../resp/args.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
-import type { World } from '../../world/world.ts';
+import type { Shared } from '../node/shared.ts';
 import type { Session } from '../session/session.ts';
 
 const STEPS_PER_MICROSECOND = 1000;
 const QUESTION_STEPS = 1000;
-
-export interface AskedNode {
-  readonly world: World;
-}
 
 export interface Question {
   readonly command: DataCommand | LocalCommand;
@@ -22,7 +18,7 @@ export interface Question {
 
 /** This node's reply to a script's command. It runs here alone, so it can be charged by the clock. */
 export function askNode(
-  node: AskedNode,
+  node: Pick<Shared, 'world'>,
   session: Session,
   context: RunContext,
   { command, args, db }: Question,

@@ -1,23 +1,19 @@
 import { laterOf } from '../../base/ids.ts';
 import { Prng } from '../../base/prng.ts';
 import { Budget, Overspent, readBytesFor } from '../../budget/budget.ts';
-import type {
-  DataCommand,
-  LocalCommand,
-  Rights,
-  RunContext,
-  ScriptNode,
-} from '../../commands/command.ts';
-import { arityError, type CommandTable } from '../../commands/command-table.ts';
+import type { DataCommand, LocalCommand, RunContext, ScriptNode } from '../../commands/command.ts';
+import { arityError } from '../../commands/command-table.ts';
 import { questionOf } from '../../commands/scripting/answers.ts';
 import type { Invocation } from '../../commands/scripting/calls.ts';
 import { asksNode } from '../../commands/scripting/local-commands.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { replyBytes } from '../../resp/encoder.ts';
-import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { isError, type Reply } from '../../resp/reply.ts';
+import type { Access } from '../access/access.ts';
+import type { Shared } from '../node/shared.ts';
 import type { Session } from '../session/session.ts';
-import { type AskedNode, askNode } from './ask-node.ts';
+import { askNode } from './ask-node.ts';
 
 /** Half of what the entry may take: the leader does both. */
 const MAX_DRY_RUN_STEPS = 2_500_000_000;
@@ -26,10 +22,8 @@ const MAX_ANSWER_BYTES: number = 32 * 1024 * 1024;
 /** For filing an answer, and for encoding and parsing it later. */
 const ANSWER_STEPS = 3000;
 
-export interface DryRunHost extends AskedNode {
-  readonly table: CommandTable;
-  readonly access: { rights(session: Session): Rights | null };
-  onBug(command: string, error: unknown): ErrorReply;
+export interface DryRunHost extends Pick<Shared, 'world' | 'table' | 'onBug'> {
+  readonly access: Pick<Access, 'rights'>;
 }
 
 /** Collects the leader's answers for the scripts of one entry, without changing anything. */

@@ -17,7 +17,7 @@ import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError } from '../../resp/reply.ts';
 import type { ScriptPolicy } from '../policy/script-policy.ts';
-import type { CountSource } from '../pubsub/count-changes.ts';
+import type { Exchange } from '../pubsub/exchange.ts';
 import type { Session } from '../session/session.ts';
 import { CacheWatch } from './cache-watch.ts';
 import { DryRun, type DryRunHost } from './dry-run.ts';
@@ -27,9 +27,9 @@ import { SubscriberWatch } from './subscriber-watch.ts';
 const MAX_SOURCES = 1000;
 const MAX_SOURCE_CHARS: number = 16 * 1024 * 1024;
 
-export interface PlannerHost extends DryRunHost {
+interface Parts extends DryRunHost {
   readonly facts: { readonly logRefusal: ErrorReply | null; readonly scriptPolicy: ScriptPolicy };
-  readonly pubsub: { readonly inCluster: CountSource };
+  readonly pubsub: Pick<Exchange, 'inCluster'>;
 }
 
 /** A command as it goes into the log. */
@@ -54,7 +54,7 @@ export function isPlanned(command: DataCommand): boolean {
  * log: ahead of the script's entry, or wrapped around it.
  */
 export class ScriptPlanner {
-  readonly #host: PlannerHost;
+  readonly #host: Parts;
   readonly #cache = new CacheWatch();
   #subscribers: SubscriberWatch | null = null;
   readonly #needs: Map<string, Needs> = new Map();
@@ -63,7 +63,7 @@ export class ScriptPlanner {
   #library = '';
   #libraryAfter: LogIndex = NO_INDEX;
 
-  constructor(host: PlannerHost) {
+  constructor(host: Parts) {
     this.#host = host;
   }
 

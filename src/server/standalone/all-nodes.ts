@@ -29,7 +29,7 @@ const KIND = 'standalone';
 export const OLDER_RELEASE_TEXT = 'older release';
 const TOO_OLD = `it runs an ${OLDER_RELEASE_TEXT}. Upgrade all nodes`;
 
-export interface AllNodesHost extends Shared {
+interface Parts extends Pick<Shared, 'settings' | 'events' | 'node' | 'services' | 'touch'> {
   readonly status: Status;
 }
 
@@ -64,13 +64,13 @@ interface RequestServer<Body> {
  * groups through their leaders. A node whose link is down is left out: it cannot serve its clients either.
  */
 export class AllNodes {
-  readonly #host: AllNodesHost;
+  readonly #host: Parts;
   readonly #servers: Map<string, RequestServer<unknown>> = new Map();
   /** Not those of `groups.calls`: slot moves must not wait behind these requests. */
   readonly #clients: Map<string, GroupClient> = new Map();
   #hasStarted = false;
 
-  constructor(host: AllNodesHost) {
+  constructor(host: Parts) {
     this.#host = host;
     host.status.answerers.set(KIND, ({ parameters }, done) =>
       this.#answer(parameters.request ?? '', done),

@@ -25,15 +25,15 @@ const OF_ONE_NODE =
 const PASSWORD_HINT =
   ', or set the password for all nodes: ACL SETUSER default resetpass >password';
 
-type ConfigSetHost = Pick<Shared, 'world' | 'config' | 'settings' | 'node' | 'own' | 'now'>;
+type Parts = Pick<Shared, 'world' | 'config' | 'settings' | 'node' | 'own' | 'now'>;
 
 /** CONFIG SET on the standalone port: it changes all nodes through the log, or is refused. */
 export class ConfigSet {
-  readonly #host: ConfigSetHost;
+  readonly #host: Parts;
   readonly #nodes: AllNodes;
   readonly #shared: SharedSettings;
 
-  constructor(host: ConfigSetHost, nodes: AllNodes, shared: SharedSettings) {
+  constructor(host: Parts, nodes: AllNodes, shared: SharedSettings) {
     this.#host = host;
     this.#nodes = nodes;
     this.#shared = shared;

@@ -3,9 +3,9 @@ import type { LocalCommand } from '../../commands/command.ts';
 import { type Deferred, Postponed } from '../../commands/local.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
-import type { Shared } from '../node/shared.ts';
-import type { Tracking, TrackingCounts } from '../pubsub/tracking.ts';
+import type { TrackingCounts } from '../pubsub/tracking.ts';
 import type { PendingReply } from '../session/session.ts';
+import type { StatusSource } from '../status/source.ts';
 import type { AllNodes } from './all-nodes.ts';
 
 const KIND = 'tracked';
@@ -13,21 +13,18 @@ const WITH_STATS = /^(stats|default|all|everything)$/i;
 /** Milliseconds after which a command is answered although the waits that it interrupts have not ended. */
 const UNBLOCK_TIMEOUT = 250;
 
-export interface LeaderEffectsHost extends Shared {
-  readonly pubsub: { readonly tracking: Tracking };
-  later(callback: () => void): void;
-}
+type Parts = Pick<StatusSource, 'world' | 'node' | 'clients' | 'pubsub' | 'later'>;
 
 /** Local commands about something that the leader does for this node's clients. */
 export class LeaderEffects {
-  readonly #host: LeaderEffectsHost;
+  readonly #host: Parts;
   readonly #nodes: AllNodes;
   /** By the command that runs now. */
   readonly #interrupted: PendingReply[] = [];
   /** While INFO runs: the table in which the leader tracks the keys of proxied reads. */
   tracked: TrackingCounts | null = null;
 
-  constructor(host: LeaderEffectsHost, nodes: AllNodes) {
+  constructor(host: Parts, nodes: AllNodes) {
     this.#host = host;
     this.#nodes = nodes;
     nodes.serve(KIND, {

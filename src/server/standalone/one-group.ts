@@ -10,7 +10,7 @@ const OF_ONE_GROUP: ReadonlySet<string> = new Set(['replicaof', 'slaveof', 'sync
 
 /** Why a command would pass one group of a sharded cluster off as the whole server; null: it would not. */
 export function oneGroupRefusal(
-  { node, settings }: Shared,
+  { node, settings }: Pick<Shared, 'node' | 'settings'>,
   { name }: LocalCommand,
   session: LocalSession,
 ): ErrorReply | null {

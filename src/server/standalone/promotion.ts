@@ -11,10 +11,10 @@ const UNKNOWN = new ErrorReply('TIMEOUT no reply from the leader');
 
 /** REPLICAOF NO ONE on the standalone port: a follower passes it to the leader, which has the link. */
 export class Promotion {
-  readonly #host: Shared;
+  readonly #host: Pick<Shared, 'node' | 'services'>;
   readonly #nodes: AllNodes;
 
-  constructor(host: Shared, nodes: AllNodes) {
+  constructor(host: Pick<Shared, 'node' | 'services'>, nodes: AllNodes) {
     this.#host = host;
     this.#nodes = nodes;
     const serve = (isForced: boolean, done: (text: string | null) => void): void => {

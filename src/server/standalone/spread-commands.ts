@@ -13,8 +13,8 @@ import {
 import { textIn } from '../../resp/reply-parts.ts';
 import type { Pause } from '../dispatch/pause.ts';
 import { NO_LEADER } from '../errors.ts';
-import type { Shared } from '../node/shared.ts';
 import { decoded } from '../session/decoded.ts';
+import type { StatusSource } from '../status/source.ts';
 import type { AllNodes } from './all-nodes.ts';
 
 const KIND = 'command';
@@ -51,19 +51,16 @@ interface CommandRequest {
   readonly sparesProxied: boolean;
 }
 
-export interface SpreadHost extends Shared {
-  readonly facts: { readonly clusterIsHealthy: boolean };
-  readonly dispatcher: { readonly pause: Pause };
-}
+type Parts = Pick<StatusSource, 'clients' | 'facts' | 'dispatcher' | 'touch'>;
 
 /** Runs commands about clients on all nodes, so that a program's connections share one server. */
 export class SpreadCommands {
-  readonly #host: SpreadHost;
+  readonly #host: Parts;
   readonly #nodes: AllNodes;
 
   /** `runHere` runs a local command for no client of this node; undefined: it is not one of `names`. */
   constructor(
-    host: SpreadHost,
+    host: Parts,
     nodes: AllNodes,
     runHere: (args: Args, names: Pick<ReadonlySet<string>, 'has'>) => Reply | Postponed | undefined,
   ) {

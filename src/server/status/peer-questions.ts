@@ -34,13 +34,13 @@ interface Line {
 
 /** Asks the members of this node's group, over links of their own that open on demand. */
 export class PeerQuestions {
-  readonly #server: Shared;
+  readonly #server: Pick<Shared, 'world' | 'events' | 'node' | 'now'>;
   readonly #lines: Map<number, Line> = new Map();
   readonly #answer: Answerer;
   #nextId = 0;
 
   /** `answer`: for the questions to this node. */
-  constructor(server: Shared, answer: Answerer) {
+  constructor(server: Pick<Shared, 'world' | 'events' | 'node' | 'now'>, answer: Answerer) {
     this.#answer = answer;
     this.#server = server;
     server.events.tick.add(() => {

@@ -22,7 +22,7 @@ const NO_FEED: FeedStatus = {
 
 type Replicas = Pick<ReplicationService['replicas'], 'feed' | 'list' | 'offsetOf'>;
 
-export function replicasOf({ services }: Shared): Replicas {
+export function replicasOf({ services }: Pick<Shared, 'services'>): Replicas {
   return services.replication?.replicas ?? NO_REPLICAS;
 }
 

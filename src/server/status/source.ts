@@ -1,9 +1,9 @@
 import type { NodeId } from '../../base/ids.ts';
 import type { Access } from '../access/access.ts';
+import type { Dispatcher } from '../dispatch/dispatch.ts';
 import type { NodeFacts } from '../dispatch/facts.ts';
-import type { Pause } from '../dispatch/pause.ts';
 import type { WaitingList } from '../dispatch/waiting.ts';
-import type { FoundingGuard } from '../node/bootstrap/founding-guard.ts';
+import type { Bootstrap } from '../node/bootstrap/bootstrap.ts';
 import type { CopyGuard } from '../node/copies/copy-guard.ts';
 import type { Shared } from '../node/shared.ts';
 import type { StalenessBound } from '../policy/staleness.ts';
@@ -12,12 +12,9 @@ import type { Exchange } from '../pubsub/exchange.ts';
 
 /** The parts of a server that its status is read from. */
 export interface StatusSource extends Shared {
-  readonly access: Pick<Access, 'denialCounts'>;
-  readonly dispatcher: { readonly pause: Pause };
-  readonly admin: {
-    readonly bootstrap: { readonly guard: FoundingGuard };
-    isInactive(id: NodeId): boolean;
-  };
+  readonly access: Access;
+  readonly dispatcher: Pick<Dispatcher, 'pause'>;
+  readonly admin: { readonly bootstrap: Bootstrap; isInactive(id: NodeId): boolean };
   readonly copies: CopyGuard;
   readonly staleness: StalenessBound;
   readonly waiting: WaitingList;

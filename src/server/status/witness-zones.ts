@@ -15,11 +15,11 @@ interface Known {
 
 /** Learns the zones of the group's witnesses. A node that has no zone itself asks nobody. */
 export class WitnessZones {
-  readonly #server: Shared;
+  readonly #server: Pick<Shared, 'settings' | 'events' | 'node'>;
   readonly #peers: PeerQuestions;
   readonly #known: Map<NodeId, Known> = new Map();
 
-  constructor(server: Shared, peers: PeerQuestions) {
+  constructor(server: Pick<Shared, 'settings' | 'events' | 'node'>, peers: PeerQuestions) {
     this.#server = server;
     this.#peers = peers;
     server.events.memberTick.add((replica) => {

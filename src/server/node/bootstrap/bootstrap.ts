@@ -10,6 +10,7 @@ import { ErrorReply, isError, type Reply, SimpleString } from '../../../resp/rep
 import { JOINING, LOADING } from '../../errors.ts';
 import { type Members, type MembersHost, NODES_ONLY, WITNESS_IS_OPEN } from '../members.ts';
 import { peerSetup } from '../peer-setup.ts';
+import type { Shared } from '../shared.ts';
 import { type Decision, decide } from './decision.ts';
 import { foundingRecords } from './founding.ts';
 import { FoundingGuard, foundsByItself } from './founding-guard.ts';
@@ -38,7 +39,7 @@ interface InitRequest {
   obstacle: string;
 }
 
-export interface BootstrapHost extends MembersHost {}
+type Parts = MembersHost & Pick<Shared, 'waiting'>;
 
 /**
  * Makes an empty node a member without an operator's command: `raft.peers` and `raft.init`.
@@ -50,7 +51,7 @@ export interface BootstrapHost extends MembersHost {}
  */
 export class Bootstrap {
   readonly guard: FoundingGuard;
-  readonly #server: BootstrapHost;
+  readonly #server: Parts;
   readonly #members: Members;
   #id: NodeId = NO_NODE;
   #nextAt = 0;
@@ -60,7 +61,7 @@ export class Bootstrap {
   #confirmations = 0;
   #logged: { readonly why: string; readonly at: number } = { why: '', at: 0 };
 
-  constructor(server: BootstrapHost, members: Members) {
+  constructor(server: Parts, members: Members) {
     this.#server = server;
     this.#members = members;
     this.guard = new FoundingGuard(server);

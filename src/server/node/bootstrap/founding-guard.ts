@@ -28,7 +28,7 @@ export function foundsWithSlots(settings: Settings): boolean {
 
 /** Evidence that an empty node is a member that has lost its files, and must not found a cluster. */
 export class FoundingGuard {
-  readonly #server: Shared;
+  readonly #server: Pick<Shared, 'settings' | 'logger' | 'node' | 'now'>;
   #call: { readonly text: string; readonly at: number } | null = null;
   #listensSince: number = Number.POSITIVE_INFINITY;
   #warnAt = 0;
@@ -40,7 +40,7 @@ export class FoundingGuard {
   /** Until when the last call is a group's. Its remedy is logged in preference to a witness's call. */
   #groupCallUntil = 0;
 
-  constructor(server: Shared) {
+  constructor(server: Pick<Shared, 'settings' | 'logger' | 'node' | 'now'>) {
     this.#server = server;
   }
 

@@ -8,16 +8,16 @@ import type { Shared } from '../shared.ts';
 const MEMORY = 6000;
 const MAX_CLAIMANTS = 16;
 
-interface ClaimantsHost extends Pick<Shared, 'now'> {
+interface Parts extends Pick<Shared, 'now'> {
   readonly logger: Pick<Logger, 'warning'>;
 }
 
 /** The servers that this node has lately found to claim the identity of another, for its status. */
 export class Claimants {
-  readonly #host: ClaimantsHost;
+  readonly #host: Parts;
   readonly #byAddress: Map<string, { readonly text: string; readonly until: number }> = new Map();
 
-  constructor(host: ClaimantsHost) {
+  constructor(host: Parts) {
     this.#host = host;
   }
 

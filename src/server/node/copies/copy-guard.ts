@@ -32,7 +32,7 @@ const STEPS: string =
   '--dir NEW-DIR --addr HOST:PORT for one data node of each group, start those on NEW-DIR and the others ' +
   'empty, and link several groups with balsa-admin cluster create';
 
-interface CopyGuardHost extends Inquirer, Pick<Shared, 'node' | 'events' | 'waiting' | 'now'> {
+interface Parts extends Inquirer, Pick<Shared, 'node' | 'events' | 'waiting' | 'now'> {
   readonly logger: Pick<Logger, 'notice' | 'warning'>;
   readonly lifecycle: Pick<Shared['lifecycle'], 'isStopping' | 'reopen' | 'unfit'>;
 }
@@ -46,7 +46,7 @@ export class CopyGuard {
   readonly claimants: Claimants;
   /** The reply to commands that need a cluster; null: this node is not refused. */
   refusal: ErrorReply | null = null;
-  readonly #host: CopyGuardHost;
+  readonly #host: Parts;
   #stored: StoredMember | null = null;
   #problem = '';
   #findings: Search['findings'] = new Map();
@@ -54,7 +54,7 @@ export class CopyGuard {
   /** The commands that wait for the verdict, which comes in a bounded time; null: there is no search. */
   #waiting: (() => void)[] | null = null;
 
-  constructor(host: CopyGuardHost) {
+  constructor(host: Parts) {
     this.#host = host;
     this.claimants = new Claimants(host);
     host.events.closing.add(() => this.#timer?.cancel());
