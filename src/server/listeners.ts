@@ -8,8 +8,7 @@ import type { Access } from './access/access.ts';
 import { useCertificates } from './encryption.ts';
 import { MAX_CLIENTS } from './errors.ts';
 import type { Shared } from './node/shared.ts';
-import type { ClientPort, ConnectionHost } from './session/connection.ts';
-import { Connection } from './session/connection.ts';
+import { type ClientPort, Connection, type ConnectionHost } from './session/connection.ts';
 import type { PortHandler } from './session/port.ts';
 import type { Session } from './session/session.ts';
 

@@ -4,6 +4,7 @@ import type { ErrorReply } from '../resp/reply.ts';
 import type { MemoryUse, ProcessFacts } from '../world/world.ts';
 import { MEMORY_FULL } from './errors.ts';
 import { Ceiling, type Fill } from './eviction/ceiling.ts';
+import type { Evictor } from './eviction/evictor.ts';
 
 const MEGABYTE = 1024 * 1024;
 /** Bytes of the heap that V8 keeps for new objects. */
@@ -36,12 +37,7 @@ export interface MemoryGuardSetup {
   readonly memory: Pick<ProcessFacts, 'limits' | 'memory' | 'collectGarbage'>;
   readonly settings: { readonly maxmemory: number; readonly maxmemoryClients: number };
   /** Knows about `maxmemory`. */
-  readonly evictor: {
-    readonly isFull: boolean;
-    readonly canEvict: boolean;
-    readonly followsCeiling: boolean;
-    readonly used: number;
-  };
+  readonly evictor: Pick<Evictor, 'isFull' | 'canEvict' | 'followsCeiling' | 'used'>;
   /** Counted where clients are served. */
   readonly statistics: { readonly commands: number; readonly netInput: number };
   readonly now: () => number;

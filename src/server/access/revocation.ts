@@ -1,9 +1,8 @@
 import { DEFAULT_USER, REPLACED_DEFAULT, rulesOf } from '../../commands/acl/stored-users.ts';
 import { User } from '../../commands/acl/user.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { Args } from '../../resp/args.ts';
-import { parseCommand } from '../../resp/command-parser.ts';
 import type { Shared } from '../node/shared.ts';
+import { decodeCommand } from '../observe/carried.ts';
 import type { Clients } from '../session/clients.ts';
 import type { Session } from '../session/session.ts';
 import type { UserTable } from './user-table.ts';
@@ -78,8 +77,5 @@ function isRedefined(
 /** Whether a client that waits for data, perhaps for days, might still send its command. */
 function mayWait(user: User, { blockedOn }: Session): boolean {
   if (blockedOn === null || blockedOn.sent === null || user.isUnlimited) return true;
-  const { command, sent } = blockedOn;
-  const args = new Args();
-  parseCommand(sent, 0, sent.length, args);
-  return user.check(command, args) === null;
+  return user.check(blockedOn.command, decodeCommand(blockedOn.sent)) === null;
 }

@@ -4,7 +4,6 @@ import { storedSettings } from '../../commands/policy/settings.ts';
 import { EMPTY_BYTES } from '../../keyspace/state.ts';
 import type { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
-import type { Access } from '../access/access.ts';
 import { MEMORY_FULL } from '../errors.ts';
 import { Evictor, type EvictorHost } from '../eviction/evictor.ts';
 import { evictionOrder } from '../eviction/victims.ts';
@@ -22,11 +21,9 @@ const TELL_CHANGE = 1 / 8;
 /** In ms: between two reports of the measured limit, which swings under load. */
 const TELL_LIMIT_INTERVAL = 60_000;
 
-interface Parts
-  extends EvictorHost,
-    Pick<Shared, 'config' | 'logger' | 'table' | 'clients' | 'statistics'> {
-  readonly access: Pick<Access, 'refuse'>;
-}
+type Parts = EvictorHost &
+  Pick<Shared, 'config' | 'logger' | 'table' | 'clients' | 'statistics'> &
+  Pick<GateFacts, 'access'>;
 
 /** The conditions that decide whether this node accepts a command: memory, disk, replicas, a leader. */
 export class NodeFacts implements GateFacts {

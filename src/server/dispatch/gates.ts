@@ -4,6 +4,7 @@ import { NO_REPLICAS } from '../../commands/policy/stored.ts';
 import { forBookkeeping } from '../../replica/space/verdict.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
+import type { Access } from '../access/access.ts';
 import { MAX_CLIENTS, MEMORY_FULL, NOAUTH } from '../errors.ts';
 import type { Session } from '../session/session.ts';
 
@@ -38,7 +39,7 @@ export interface GateFacts {
   readonly showsCluster: boolean;
   /** This node is a reader. It exists for local reads, so its standalone port accepts READONLY. */
   readonly isReader: boolean;
-  readonly access: { refuse(session: Session, command: Command, args: Args): ErrorReply | null };
+  readonly access: Pick<Access, 'refuse'>;
 }
 
 /**

@@ -3,11 +3,11 @@ import type { EntryHeader } from '../../replica/entry-header.ts';
 import { interruptedAt } from '../../replica/outcomes/interruption.ts';
 import { Args } from '../../resp/args.ts';
 import { encodeCommand } from '../../resp/command-encoder.ts';
-import { parseCommand } from '../../resp/command-parser.ts';
 import { ReplyWriter } from '../../resp/encoder.ts';
 import { EncodedReply, isError, type Reply } from '../../resp/reply.ts';
 import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { Shared } from '../node/shared.ts';
+import { decodeCommand } from '../observe/carried.ts';
 import { decoded } from '../session/decoded.ts';
 import type { PendingReply } from '../session/session.ts';
 
@@ -53,7 +53,7 @@ export class Returns {
   put(pending: PendingReply, reply: Reply): void {
     const { command, db, sent, session, header } = pending;
     if (command.kind === 'local' || sent === null || interruptedAt(reply) !== null) return;
-    const args = argsOf(sent);
+    const args = decodeCommand(sent);
     // Decoded from RESP2, so that it has the same form as a reply from another node.
     const writer = new ReplyWriter();
     writer.write(reply, 2);
@@ -72,7 +72,7 @@ export class Returns {
     }
     const key = `${db} ${words[1]}`;
     const queue = this.#queues.get(key) ?? [];
-    queue.push({ db, args: argsOf(encodeCommand(words)) });
+    queue.push({ db, args: decodeCommand(encodeCommand(words)) });
     this.#count++;
     if (this.#queues.has(key)) return;
     this.#queues.set(key, queue);
@@ -129,10 +129,4 @@ export class Returns {
     }
     this.#host.world.timers.after(isOver ? 0 : RETRY_DELAY, () => this.#next(key));
   }
-}
-
-function argsOf(bytes: Buffer): Args {
-  const args = new Args();
-  parseCommand(bytes, 0, bytes.length, args);
-  return args;
 }

@@ -1,6 +1,6 @@
 import type { UnixMs } from '../../base/ids.ts';
 import { Prng } from '../../base/prng.ts';
-import type { EvictionPolicy } from '../../config/settings.ts';
+import type { EvictionPolicy, Settings } from '../../config/settings.ts';
 import type { Candidates, EvictionOrder } from '../../keyspace/candidates.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Ledger } from '../../slots/commit/ledger.ts';
@@ -30,10 +30,7 @@ const ORDERS: Readonly<Record<EvictionPolicy, EvictionOrder | null>> = {
   noeviction: null,
 };
 
-export interface ChoiceSettings {
-  readonly maxmemoryPolicy: EvictionPolicy;
-  readonly maxmemorySamples: number;
-}
+export type ChoiceSettings = Pick<Settings, 'maxmemoryPolicy' | 'maxmemorySamples'>;
 
 /** Null: nothing is evicted. */
 export function evictionOrder({ maxmemoryPolicy }: ChoiceSettings): EvictionOrder | null {

@@ -1,8 +1,13 @@
 import { asNodeId, NO_NODE, type NodeId, type Term } from '../../base/ids.ts';
 import type { LocalCommand } from '../../commands/command.ts';
 import { arityError, type CommandTable } from '../../commands/command-table.ts';
-import type { ProbeRequest } from '../../commands/local.ts';
-import { Deferred, type HostPort, type Newcomer, type RaftAdmin } from '../../commands/local.ts';
+import {
+  Deferred,
+  type HostPort,
+  type Newcomer,
+  type ProbeRequest,
+  type RaftAdmin,
+} from '../../commands/local.ts';
 import { digest } from '../../keyspace/digest.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';

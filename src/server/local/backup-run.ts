@@ -1,9 +1,10 @@
 import { NO_BACKUP_TEXT } from '../../base/protocol-texts.ts';
+import type { Done } from '../../client/connection.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { packMeta } from '../../replica/snapshot/store/meta.ts';
 import { chunkBytes, joinEntries } from '../../replica/snapshot/transfer/frames.ts';
 import { OutgoingSnapshot, type SnapshotSource } from '../../replica/snapshot/transfer/outgoing.ts';
-import { ErrorReply, isError, MapReply, type Reply } from '../../resp/reply.ts';
+import { ErrorReply, isError, MapReply } from '../../resp/reply.ts';
 import { countSlots } from '../../slots/ranges.ts';
 import { served } from '../../slots/state.ts';
 import type { SnapshotEntry } from '../../world/snapshot-store.ts';
@@ -21,8 +22,6 @@ const ENDED = new ErrorReply('ERR the backup was ended');
 const IMPORTING = new ErrorReply(
   `ERR ${NO_BACKUP_TEXT}: an import was under way while the snapshot was taken. Try again when it has ended`,
 );
-
-type Done = (reply: Reply) => void;
 
 interface Asked {
   readonly maxBytes: number;

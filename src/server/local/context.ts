@@ -15,8 +15,7 @@ import { EncodedReply, ErrorReply, isError, type Reply } from '../../resp/reply.
 import type { Shared } from '../node/shared.ts';
 import { BlockReceiver, Explicit, LoginReceiver } from '../session/internal.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
-import type { Session } from '../session/session.ts';
-import { PendingReply } from '../session/session.ts';
+import { PendingReply, type Session } from '../session/session.ts';
 import type { Queued } from '../session/transaction.ts';
 import { Transactions } from '../session/transactions.ts';
 import type { LocalView } from './view.ts';

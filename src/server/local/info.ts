@@ -3,15 +3,16 @@ import { commandStats, latencyStats } from './info-commands.ts';
 import { memory } from './info-memory.ts';
 import { raftClients, raftGeneral, raftLog, raftStats, raftVersion } from './info-raft.ts';
 import { backlogMemory, replication, syncCounts } from './info-replication.ts';
-import type { InfoSource, SectionFields } from './info-sections.ts';
 import {
   clients,
   cluster,
   cpu,
   errorStats,
   type Fields,
+  type InfoSource,
   keyspace,
   modules,
+  type SectionFields,
   server,
   stats,
 } from './info-sections.ts';

@@ -4,11 +4,11 @@ import { messageOf } from '../../base/message-of.ts';
 import {
   CHECK_LOG_TEXT,
   LOSES_QUORUM_TEXT,
-  OUTAGE_TEXTS,
   STILL_ANSWERS_TEXT,
   TRY_AGAIN_TEXT,
   WITNESS_TEXT,
 } from '../../base/protocol-texts.ts';
+import type { Done } from '../../client/connection.ts';
 import type { HostPort, Newcomer } from '../../commands/local.ts';
 import { ID_USED } from '../../commands/raft/node.ts';
 import { findMember, type Member, voterIds } from '../../raft/configuration.ts';
@@ -17,7 +17,7 @@ import { newSecret } from '../../replica/links/handshake.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, OK, type Reply, SimpleString } from '../../resp/reply.ts';
 import { isInUse } from '../../slots/directory.ts';
-import { ALREADY_MEMBER, NO_CLUSTER, READER_NEEDS_LEVEL } from '../errors.ts';
+import { ALREADY_MEMBER, NO_CLUSTER, NOT_COMMITTED, READER_NEEDS_LEVEL } from '../errors.ts';
 import { importerAmong, redisDataMark } from './bootstrap/redis-data.ts';
 import { Join, type Welcome } from './join.ts';
 import { type PeerHost, peerSetup } from './peer-setup.ts';
@@ -27,7 +27,6 @@ const JOIN_FAILED = new ErrorReply(
   `ERR failed to connect to cluster for join, please ${CHECK_LOG_TEXT}`,
 );
 const NO_SUCH_NODE = new ErrorReply('ERR node id does not exist');
-const NOT_COMMITTED = new ErrorReply(`TIMEOUT ${OUTAGE_TEXTS.notCommitted}`);
 const OTHER_CLUSTER = new ErrorReply('ERR this node belongs to another cluster');
 export const NODES_ONLY: ErrorReply = new ErrorReply(
   'WRONGPASS only nodes may request the cluster secret: authenticate with raft.cluster-password',
@@ -54,8 +53,6 @@ const TRY_AGAIN = new ErrorReply(`ERR ${TRY_AGAIN_TEXT}`);
 const PATIENT_ELECTIONS = 10;
 /** Milliseconds between checks whether other nodes have answered. */
 const ANSWER_LOOK = 5;
-
-type Done = (reply: Reply) => void;
 
 /** A join that `raft.peers` has started. It asks each address once, since its caller tries again. */
 interface AutomaticJoin {

@@ -1,19 +1,14 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { NO_NODE } from '../../base/ids.ts';
+import type { HostPort } from '../../commands/local.ts';
 import { type PolicyName, setPolicy, storedPolicy } from '../../commands/policy/stored.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Shared } from '../node/shared.ts';
 
 const RETRY_DELAY = 1000;
 
-interface Located {
-  readonly id: number;
-  readonly host: string;
-  readonly port: number;
-}
-
 /** A member at its `replica-announce-ip` and `replica-announce-port`, as far as it has set them. */
-export function announced<T extends Located>(
+export function announced<T extends HostPort & { readonly id: number }>(
   { node: { replica }, settings }: Pick<Shared, 'node' | 'settings'>,
   member: T,
 ): T {
@@ -41,10 +36,8 @@ export class Announcer {
   }
 
   #check(): void {
-    const {
-      node: { replica },
-      settings,
-    } = this.#host;
+    const { node, settings } = this.#host;
+    const { replica } = node;
     if (replica === null || replica.leader === NO_NODE || replica.snapshots.isLoading) return;
     if (replica.keyspace.level === FIRST_LEVEL || this.#host.now() < this.#nextAt) return;
     const name: PolicyName = `announce:${replica.self}`;

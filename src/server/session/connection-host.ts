@@ -1,15 +1,14 @@
 import type { MonotonicMs } from '../../base/ids.ts';
-import type { BufferLimits } from '../../config/settings.ts';
+import type { Settings } from '../../config/settings.ts';
 import type { Args } from '../../resp/args.ts';
 import type { World } from '../../world/world.ts';
 import type { PortHandler } from './port.ts';
 import type { Session, Transport } from './session.ts';
 
-interface ConnectionSettings {
-  readonly protoMaxBulkLen: number;
-  readonly clientQueryBufferLimit: number;
-  readonly clientOutputBufferLimit: BufferLimits;
-}
+type ConnectionSettings = Pick<
+  Settings,
+  'protoMaxBulkLen' | 'clientQueryBufferLimit' | 'clientOutputBufferLimit'
+>;
 
 /** What a connection needs of its server. */
 export interface HostOf<Connection> {

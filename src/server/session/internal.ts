@@ -81,13 +81,7 @@ export class Internal extends Deferred {
   /** It is under way, or was refused: the client's command will not be tried again. */
   readonly sent: () => void;
 
-  constructor(setup: {
-    readonly command: DataCommand;
-    readonly args: Args;
-    readonly request: unknown;
-    readonly receiver: (() => Receiver) | null;
-    readonly sent: () => void;
-  }) {
+  constructor(setup: Pick<Internal, 'command' | 'args' | 'request' | 'receiver' | 'sent'>) {
     super();
     this.command = setup.command;
     this.args = setup.args;

@@ -116,13 +116,7 @@ export class Session implements LocalSession {
   /** What a blocking command took, until the transport has the reply. */
   unsent: { readonly pending: PendingReply; readonly reply: Reply } | null = null;
 
-  constructor(setup: {
-    readonly id: number;
-    readonly host: SessionHost;
-    readonly transport: Transport;
-    readonly port: PortHandler;
-    readonly authenticated: boolean;
-  }) {
+  constructor(setup: Pick<Session, 'id' | 'host' | 'transport' | 'port' | 'authenticated'>) {
     this.replies = new Replies<Session, PendingReply>(this, setup.host);
     this.share = new Share<Session>(this, setup.host.fairTurns);
     this.id = setup.id;

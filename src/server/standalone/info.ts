@@ -1,12 +1,12 @@
 import type { DatabaseStatus } from '../../status/types.ts';
 import { replication, syncCounts } from '../local/info-replication.ts';
-import type { SectionFields } from '../local/info-sections.ts';
 import {
   clients,
   dataModules,
   type Fields,
   type InfoSource,
   keyspace,
+  type SectionFields,
   server,
   stats,
 } from '../local/info-sections.ts';
