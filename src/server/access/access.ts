@@ -30,11 +30,11 @@ const REFUSALS = {
   channel: new ErrorReply('NOPERM No permissions to access a channel'),
 } as const;
 const DIGITS_PER_WORD = 8;
-/** A follower hears of a new user, or another password, this many ms late at most, unless it is busy. */
+/** Milliseconds for which a follower delays a failed login, in case a change of users is on its way. */
 const NEWS_DELAY = 100;
 /** How long a login waits, in ms, for a node to learn who its users are. */
 const USERS_PATIENCE = 10_000;
-/** In ms: between two checks of a waiting login. */
+/** Milliseconds between two checks of a waiting login. */
 const LOGIN_INTERVAL = 10;
 
 /**
@@ -48,7 +48,7 @@ export class Access implements LocalUsers {
   readonly #effective: EffectiveUsers;
   #keyspace: Keyspace | null = null;
   #version = -1;
-  /** The users were taken over before this node had applied a log. */
+  /** The users in effect date from before this node had applied its log, so they may be wrong. */
   #isProvisional = true;
   readonly #users: UserTable = new UserTable();
 
@@ -74,8 +74,8 @@ export class Access implements LocalUsers {
   }
 
   /**
-   * What the client may do; null: everything. The leader asks this again for relayed commands: the
-   * other node may not know yet that a right was taken away.
+   * Returns the user whose permissions limit the client, or null if nothing does. The leader checks proxied
+   * commands again, because the other node may not know yet that a permission was revoked.
    */
   rights(session: Session): User | null {
     this.refresh();
@@ -84,7 +84,7 @@ export class Access implements LocalUsers {
     // A connection that is closing may be that of a deleted user.
     const isPresent = !session.closing || session.user === DEFAULT_USER;
     if (kind === 'socket' && !this.#users.isLimited && isPresent) return null;
-    // Until then it may know less than the other node; the command waits, and comes here again.
+    // Until this node serves reads, its users may be older than the sender's. The command waits anyway.
     if (kind === 'proxy' && this.#host.node.replica?.servesReads !== true) return null;
     const user = this.#users.get(session.user) ?? NOBODY;
     return user.isUnlimited ? null : user;
@@ -96,7 +96,7 @@ export class Access implements LocalUsers {
     return rights === null ? null : this.#refuse(rights, session, command, args);
   }
 
-  /** The same for a command that was to be relayed, and runs here because this node leads by now. */
+  /** Like {@link refuse}, for a command that runs later than it arrived. The user of that time counts. */
   refuseLate({ session, user, command }: PendingReply, args: Args): ErrorReply | null {
     this.refresh();
     const rights = this.#users.get(user) ?? NOBODY;
@@ -152,7 +152,7 @@ export class Access implements LocalUsers {
     else whenAllKnow(world, node.replica, pending.index, answer);
   }
 
-  /** For ACL LOG. */
+  /** Records in ACL LOG that a script was denied this command. */
   deniedInScript(session: Session, command: Command, args: Args): void {
     const denial = this.#users.get(session.user)?.check(command, args) ?? null;
     if (denial !== null) this.#denials.note({ ...denial, context: 'lua', session });
@@ -177,13 +177,13 @@ export class Access implements LocalUsers {
     return null;
   }
 
-  /** Called periodically, so that {@link Door} knows it before the node stops. */
+  /** Does the periodic work on the users, and keeps {@link Door} current for the next start. */
   settle(): boolean {
     this.#effective.turn();
     return this.isOpen;
   }
 
-  /** Takes over changes, and ends the connections of users that are gone. */
+  /** Puts changed users into effect, and closes the connections of deleted ones. */
   refresh(): void {
     const keyspace = this.#effective.current();
     if (keyspace === this.#keyspace && keyspace.usersVersion === this.#version) return;
@@ -222,7 +222,7 @@ export class Access implements LocalUsers {
     this.#host.services.logins?.usersChanged();
   }
 
-  /** A new connection may do something without a password. */
+  /** Whether a new connection is logged in as the default user without a password. */
   get isOpen(): boolean {
     const isKnown = this.#effective.learn() === 'known';
     this.refresh();
@@ -236,7 +236,7 @@ export class Access implements LocalUsers {
     return isOpen && this.requirepass === '';
   }
 
-  /** Until a starting node has read its log, it holds to what it knew before. */
+  /** Whether no password was needed before the restart. That holds until this node has read its log. */
   get #wasOpen(): boolean {
     return this.#door.isOpen && !this.#host.node.replica?.store.mark?.needsLogin && this.isForAll;
   }
@@ -245,24 +245,24 @@ export class Access implements LocalUsers {
     return this.#host.settings.requirepass;
   }
 
-  /** Not yet, if it has not applied its log, or has joined and not received that of the others. */
+  /** False until this node has applied its own log, and what the cluster had when the node joined. */
   get knowsUsers(): boolean {
     return this.#effective.isComplete;
   }
 
-  /** Whether strangers may do everything: a node that joins must know it before it knows the users. */
+  /** Whether anyone may do everything without a password. A joining node learns this before the users. */
   get isForAll(): boolean {
     this.refresh();
     const user = this.#users.get(DEFAULT_USER);
     return user === undefined || (user.isOn && user.needsNoPassword && user.isUnlimited);
   }
 
-  /** This node joins others whose clients must log in, and so must those that are here already. */
+  /** Logs all clients out, because this node joins a cluster that requires a login. */
   close(): void {
     this.#door.set(false);
     for (const { session } of [...this.#host.clients.all()]) {
       session.authenticated = false;
-      // The one that has asked this node to join waits for the answer.
+      // The client that has asked this node to join still waits for the answer.
       if (session.pending === 0) this.#host.clients.kill(session.id);
     }
   }
@@ -271,7 +271,7 @@ export class Access implements LocalUsers {
   accepts(name: string, password: string): boolean {
     const state = this.#effective.learn();
     this.refresh();
-    // It lets in only who can do everything without a password, too.
+    // A node that cannot know its users yet accepts only the default user, and only if that was open.
     const isSure = state === 'unknown' ? name === DEFAULT_USER && this.#wasOpen : state === 'known';
     return isSure && this.#isRight(name, password);
   }
@@ -296,7 +296,7 @@ export class Access implements LocalUsers {
     return replica !== null && !replica.isLeader;
   }
 
-  /** `login.address`: the client's host, if the session has no connection. */
+  /** Decides a login that {@link accepts} could not. `address` is for a session without a connection. */
   logInLater(
     session: Session,
     login: NamedLogin & { readonly address?: string },
@@ -338,20 +338,20 @@ export class Access implements LocalUsers {
     this.refresh();
     const isNode = name === raftClusterUser && name !== DEFAULT_USER;
     if (!isNode && !this.#effective.isKnown) {
-      // It must not act as the default user. But it may be the leader, which brings the users.
+      // The client must not act as the default user, but stays: it may be the leader, which brings the users.
       session.authenticated = false;
       session.isUnidentified = true;
       return;
     }
     const user = this.#users.get(name);
-    // Only the directory knows whether somebody of its people is still there.
+    // Only the LDAP directory knows whether one of its users still exists.
     if (!isNode && (user?.isOn !== true || user.isOfDirectory)) return;
     session.authenticated = true;
     session.user = isNode ? DEFAULT_USER : name;
     session.isNode = isNode;
   }
 
-  /** Who may change parameters may know them all. */
+  /** Whether the client may see secret parameters. It may if it is allowed to change them. */
   seesSecrets(session: Session): boolean {
     const args = Args.of(['config', 'set', 'requirepass', '']);
     const command = this.#host.table.resolve(args);

@@ -18,7 +18,7 @@ import type { GateFacts } from './gates.ts';
 const TELL_INTERVAL = 10_000;
 /** The effective limit is logged again when it has changed by this part. */
 const TELL_CHANGE = 1 / 8;
-/** In ms: between two reports of the measured limit, which swings under load. */
+/** The least milliseconds between two log lines about the measured limit, which swings under load. */
 const TELL_LIMIT_INTERVAL = 60_000;
 
 type Parts = EvictorHost &
@@ -37,7 +37,7 @@ export class NodeFacts implements GateFacts {
   });
   readonly evictor: Evictor;
   readonly scriptPolicy: ScriptPolicy;
-  /** What was logged last, and when. */
+  /** What was last logged about full memory and about the limit, and when. */
   #isFull = false;
   #toldAt = Number.NEGATIVE_INFINITY;
   #toldLimit = 0;
@@ -126,7 +126,7 @@ export class NodeFacts implements GateFacts {
     else logger.warning(`Commands that need memory are refused: ${refusal.text}`);
   }
 
-  /** Before it is measured, only an upper bound is known of what the node can hold. */
+  /** Warns if the node can hold less than `maxmemory`. At first only an upper bound of that is known. */
   #tellOfLimit(): void {
     const { settings, world, logger } = this.#server;
     const { maxmemory } = settings;
@@ -147,7 +147,7 @@ export class NodeFacts implements GateFacts {
     );
   }
 
-  /** Writes must wait until keys are evicted. */
+  /** Whether writes must wait until keys are evicted. */
   get awaitsEviction(): boolean {
     const { replica } = this.#server.node;
     const isBehind =
@@ -160,15 +160,15 @@ export class NodeFacts implements GateFacts {
   }
 
   /**
-   * The same for a source's writes. As on a replica of Redis, `maxmemory` does not count: what frees memory
-   * may be next in the stream.
+   * Like {@link growthRefusal}, for the writes of a Redis that this cluster replicates. As on a replica of
+   * Redis, `maxmemory` does not count: the command that frees memory may be next in the stream.
    */
   get sourceRefusal(): ErrorReply | null {
     if (this.memory.isExhausted) return MEMORY_FULL;
     return this.#server.node.replica?.space.growthRefusal ?? null;
   }
 
-  /** New entries are refused: see {@link LogSpace}. */
+  /** The error for all writes while the log can take no entries, or null. {@link LogSpace} decides. */
   get logRefusal(): ErrorReply | null {
     return this.#server.node.replica?.space.refusal ?? null;
   }

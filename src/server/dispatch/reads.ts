@@ -46,24 +46,24 @@ interface Parked {
   readonly since: number;
 }
 
-/** Reads: one barrier for all that arrive in a turn, run when it is confirmed and applied. */
+/** Makes reads linearizable. Those of one turn share a barrier: a check that this node still leads. */
 export class Reads {
   readonly #world: World;
   readonly #host: Parts;
   #attached: { readonly replica: Replica; readonly runner: ReadRunner } | null = null;
-  /** The barrier of this turn; 0 until a read needs one. */
+  /** The barrier of this turn, or 0 until a read needs one. */
   #barrier = 0;
-  /** Index of the time entry appended in this turn for a read. */
+  /** The entry that was appended in this turn to expire keys before a read sees them. */
   #timeIndex: LogIndex = NO_INDEX;
   #time: UnixMs = asUnixMs(0);
   /** Sessions with waiting reads. */
   #waiting: Set<Session> = new Set();
-  /** The one that was added last, which a pipeline would add again for each read. */
+  /** The session that was added last. A pipeline would otherwise add it again for each read. */
   #lastWaiting: Session | null = null;
   /** Sessions whose reads lost their leader: they have had no effect yet, so they can still be served. */
   #parked: Parked[] = [];
   #wasStalled = false;
-  /** Reads that this node has taken as a follower. */
+  /** The number of reads that this node has accepted as a follower. */
   onFollower = 0;
 
   constructor(host: Parts) {
@@ -110,7 +110,7 @@ export class Reads {
       (how === 'lease' && replica.liveness.lease.isHeld);
     if (isConfirmed) {
       const time = replica.clock.read();
-      // More may be due by now than the time entry of an earlier read has deleted.
+      // More keys may have expired by now than the time entry of an earlier read has deleted.
       if (time !== this.#time) this.#timeIndex = NO_INDEX;
       this.#time = time;
     } else if (this.#barrier === 0) {
@@ -122,7 +122,7 @@ export class Reads {
     pending.time = this.#time;
     pending.index = maxIndex(quorum ? lastVisible(replica) : NO_INDEX, pending.session.lastWrite);
     if (pending.session.tracking !== null) {
-      // As in Redis, it hears of what its last write has evicted before this reply.
+      // As in Redis, the client gets the invalidations for evictions by its last write before this reply.
       pending.index = maxIndex(
         pending.index,
         this.#host.facts.evictor.lastEntry(replica.raft.term),
@@ -143,7 +143,7 @@ export class Reads {
     pending.index = maxIndex(pending.index, this.#timeIndex);
   }
 
-  /** Gives a read on a follower its barrier. {@link needsTime} has just denied. */
+  /** Gives a read on a follower its barrier. {@link needsTime} must just have returned false for it. */
   prepareOnFollower(pending: PendingReply): void {
     if (this.#attached === null) return;
     const { readIndexes, turns } = this.#attached.replica;
@@ -199,7 +199,7 @@ export class Reads {
     return positions.some((i) => database.isDue(args.string(i), time));
   }
 
-  /** Clients with waiting reads: for a quorum, or for the client to read earlier replies. */
+  /** The number of clients whose reads wait: for a quorum, or until earlier replies are read. */
   get waiting(): number {
     return this.#waiting.size + this.#parked.length;
   }
@@ -263,7 +263,7 @@ export class Reads {
     return replica !== undefined && replica.applied >= replica.store.log.recovered.lastIndex;
   }
 
-  /** A read that waits only until this node has what its session has seen. */
+  /** Prepares a READONLY read, which waits only until this node has applied what its session has seen. */
   prepareStale(pending: PendingReply, command: DataCommand, args: Args): void {
     pending.route = routeOf(command, args, pending.request);
     if ((this.#attached?.replica.applied ?? 0) < pending.session.lastWrite)
@@ -281,7 +281,7 @@ export class Reads {
     return runner.run(command, { request, session, db, user, time, isRestricted }, session);
   }
 
-  /** The turn's barrier is under way; the next read takes a new one. */
+  /** Ends the sharing of this turn's barrier, which is being sent. The next read takes a new one. */
   endTurn(): void {
     this.#barrier = 0;
     this.#timeIndex = NO_INDEX;
@@ -311,8 +311,8 @@ export class Reads {
   }
 
   /**
-   * Leadership is lost. For `holdMs` the waiting reads wait for the next leader: to be sent there,
-   * or to be served here if that is this node again.
+   * Sets the waiting reads aside, because their barriers will not be confirmed. For `holdMs` they wait for a
+   * leader. They are then sent there, or served here if this node leads.
    */
   park(holdMs: number): void {
     const waiting = this.#waiting;
@@ -328,7 +328,7 @@ export class Reads {
     if (holdMs === 0) this.#expireParked(NO_QUORUM, () => true);
   }
 
-  /** Another node leads: parked reads go there. */
+  /** Sends the parked reads to the other node that leads. */
   #moveParked(replica: Replica): void {
     const parked = this.#parked;
     this.#parked = [];
@@ -362,7 +362,7 @@ export class Reads {
         if (pending.barrier !== Number.POSITIVE_INFINITY) continue;
         pending.barrier = barrier;
         pending.isFollowerRead = false;
-        // Its session's earlier writes are applied, or were truncated with the lost leadership.
+        // The session's earlier writes are applied, or were truncated with the lost leadership.
         pending.index = replica.raft.commit;
       }
       this.wait(session);

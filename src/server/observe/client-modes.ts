@@ -2,7 +2,7 @@ import { clientCaching, clientTracking } from '../../commands/connection/client-
 import { HIDES_OUTAGES, NO_LOOP, NO_TOUCH, STANDALONE, TRACK } from '../session/observation.ts';
 import type { Session } from '../session/session.ts';
 
-/** The observation bits that a client's own modes give to the command that it sends now. */
+/** Returns the bits of `observation.ts` that the client's modes set for the command that it sends now. */
 export function modesOf(session: Session): number {
   const { tracking, transaction, noTouch, remote } = session;
   if (remote !== null) return remote.observation;
@@ -15,7 +15,7 @@ export function modesOf(session: Session): number {
   return lasting | loop | (mayCache(session) ? TRACK : 0);
 }
 
-/** CLIENT commands in a transaction run after it, so it is tracked whole if any step must be. */
+/** Whether to track the command's keys. A transaction is tracked whole: its CLIENT commands run after it. */
 function mayCache({ tracking, transaction }: Session): boolean {
   let remembers = tracking?.remembers() ?? false;
   if (transaction === null) return remembers;

@@ -38,7 +38,7 @@ import { resumedAt, unblockedReply } from './resending.ts';
 
 /** The most milliseconds between two attempts that a leader refuses. The first is repeated at once. */
 const MAX_BACKOFF = 20;
-/** So many commands of a failed batch go singly, and as many times more after each further failure. */
+/** After a batch has failed, this many commands are sent singly. Each further failure multiplies them. */
 const SINGLES_FACTOR = 10;
 /** The first byte of an encoded error. */
 const MINUS = 45;
@@ -52,17 +52,17 @@ export interface ProxyStats {
   failedResponses: number;
   /** Commands sent again, because a log showed that they had not run. */
   resent: number;
-  /** Commands answered from a log. */
+  /** Commands whose reply was lost, and was then found in a log. */
   recovered: number;
 }
 
-/** What the proxy asks in a sharded cluster. */
+/** Decides where the proxy sends a command in a sharded cluster. */
 export interface SlotRouting {
   /** Whether a command that was meant for this group's leader, and has not run, follows the slot map. */
   wants(pending: PendingReply, body: Buffer, wasRefused: boolean): boolean;
-  /** Returns where such a command goes, or its reply, or null if that is not known yet. */
+  /** Returns the destination of a command that follows the slot map, its error, or null if it must wait. */
   destinationOf(command: ProxiedCommand): Destination | ErrorReply | null;
-  /** Returns its reply if it has waited long enough for a destination, and otherwise null. */
+  /** Returns the command's error if it has waited long enough for a destination, and otherwise null. */
   timeoutOf(command: ProxiedCommand): ErrorReply | null;
 }
 
@@ -77,7 +77,7 @@ export interface GroupRouting {
 
 interface Parts extends MemberLinkHost, Pick<Shared, 'own' | 'touch'> {
   readonly dispatcher: {
-    /** This node leads: runs a command that no other node has run, in its place. */
+    /** Runs a command that no other node has run, since this node now leads. It keeps its place in order. */
     runHere(pending: PendingReply, body: Buffer): void;
     readHere(pending: PendingReply, body: Buffer, time: UnixMs): Reply | undefined;
   };
@@ -90,9 +90,9 @@ type Next = Destination | ErrorReply | 'here';
  *
  * 1. It joins its client's queue.
  * 2. At the front it gets a destination: this group's leader (`member-link.ts`), or by the slot map another
- *    group's leader or this node's coordinator (`groups/proxy/policy.ts`). It is sent as soon as the client
- *    has no unsettled command elsewhere. If this node leads by then, it runs here. A pipeline that
- *    would wait like this again and again goes in batches instead (`groups/pipelines/`).
+ *    group's leader or this node's coordinator ({@link SlotRouting}). It is sent as soon as the client has no
+ *    unanswered command elsewhere. If this node leads by then, it runs here. A pipeline that would wait like
+ *    this again and again goes in batches instead (`features/sharding/pipelines/`).
  * 3. A reply goes to the client. After a refusal the command has not run, and returns to the queue.
  * 4. If the reply is lost, the link finds out from the group's log whether it has run (`in-doubt.ts`).
  * 5. A command that no leader takes in time gets an error. TIMEOUT means that its outcome is unknown.
@@ -106,10 +106,10 @@ export class ProxyClient implements LinkEvents {
   readonly #overdue: OverduePops;
   /** The queues in which a command waits to be sent. */
   readonly #backlog: Set<ClientQueue> = new Set();
-  /** Those among them whose pipeline is still being read. */
+  /** The queues of the backlog whose pipeline is still being read. They advance at the end of the turn. */
   readonly #gathering: Queue<ClientQueue> = new Queue();
   #isClosed = false;
-  /** The commands that are sent and not settled. */
+  /** The number of commands that are sent, and neither answered nor refused yet. */
   outstanding = 0;
   #waiting = 0;
   /** What the leader of this node's group had applied when it sent its last reply. */
@@ -188,7 +188,7 @@ export class ProxyClient implements LinkEvents {
     this.outstanding += this.member.unanswered.size - before;
   }
 
-  /** The turn ends: sends what has been gathered. */
+  /** Sends what has been gathered in this turn. */
   flush(): void {
     while (this.#gathering.length > 0) this.advance(this.#gathering.shift() as ClientQueue);
     this.routing?.batches.flush();
@@ -284,7 +284,7 @@ export class ProxyClient implements LinkEvents {
     this.outstanding--;
   }
 
-  /** A destination within this node has the command's reply. */
+  /** Answers a command whose destination is a part of this node, such as the coordinator. */
   finish(command: ProxiedCommand, reply: Reply): void {
     this.#settle(command);
     this.#deliver(command, reply);
@@ -292,7 +292,7 @@ export class ProxyClient implements LinkEvents {
   }
 
   #deliver({ pending }: ProxiedCommand, reply: Reply): void {
-    // Only on a reader can a local read follow a command that went by its slot.
+    // Only a reader node serves a local read behind a command that was routed by its slot.
     if (this.#host.settings.raftReader) pending.session.hasSeen(this.leaderApplied);
     pending.session.finish(pending, reply);
   }
@@ -306,7 +306,7 @@ export class ProxyClient implements LinkEvents {
     this.outstanding += commands.length;
   }
 
-  /** Their batch has had no effect. The cause may pass, so the later commands may join another. */
+  /** Requeues the commands of a batch that has had no effect. The later ones may join another batch. */
   sendSingly(commands: readonly ProxiedCommand[]): void {
     const singles = SINGLES_FACTOR ** ++(commands[0] as ProxiedCommand).queue.failedBatches;
     for (const [i, command] of commands.entries()) {
@@ -332,7 +332,7 @@ export class ProxyClient implements LinkEvents {
       else this.#refuse(command, HELD_IN_VAIN);
     } else if (status === NOT_LEADING || status === NOT_RUN) {
       if (status === NOT_RUN && link.isToOwnGroup) command.refusedAt = applied;
-      // The leader has kept it for long, as in a pause, so it is not one of a series of quick refusals.
+      // The leader has held the command for long, as in a pause, so this is not one of many quick refusals.
       const heldFor = this.#host.now() - command.sentAt;
       if (heldFor > this.#host.settings.raftProxyResponseTimeout / 2) queue.refusals = 0;
       if (!queue.isRefused) this.#backOff(queue);
@@ -352,7 +352,7 @@ export class ProxyClient implements LinkEvents {
     this.advance(queue);
   }
 
-  /** The command came late, its slot is on its way, or this node has not heard yet where it went. */
+  /** Delays the next attempt. A refused command came late, or its slot is moving or has just moved. */
   #backOff(queue: ClientQueue): void {
     queue.isRefused = true;
     const delay = Math.min(MAX_BACKOFF, queue.refusals++);
@@ -414,7 +414,7 @@ export class ProxyClient implements LinkEvents {
     this.#deliver(command, reply);
   }
 
-  /** The command has had no effect. */
+  /** Requeues a command that has had no effect, unless its client no longer waits for it. */
   #retry(command: ProxiedCommand): void {
     const { pending, unblocked } = command;
     pending.hasWaited = false;
@@ -424,7 +424,7 @@ export class ProxyClient implements LinkEvents {
     else this.#wait(command);
   }
 
-  /** No node has run it. A blocked client is disconnected instead, since workers exit on errors. */
+  /** Fails a command that has not run. A blocked client is disconnected instead: workers exit on errors. */
   #refuse({ pending }: ProxiedCommand, error: ErrorReply): void {
     this.stats.failedRequests++;
     if (outageIn(error, false)) pending.session.giveUp(error);
@@ -459,7 +459,7 @@ export class ProxyClient implements LinkEvents {
     if (command === null || command.pending !== session.blockedOn) return false;
     const { queue, pending } = command;
     command.unblocked = why;
-    // Without a connection it ends when it would be sent again.
+    // If the link is down, the command ends when it would be sent again.
     if (command.isSent) queue.destination?.unblock?.(queue, why);
     else if (queue.waiting.at(-1) === command) {
       this.#takeOut(command);

@@ -8,8 +8,8 @@ import { REPLY_FROM_ELSEWHERE } from './reply-state.ts';
 import type { PendingReply, Session } from './session.ts';
 
 /**
- * For a blocking command: commands behind it wait as well, as in Redis. An element it took for a
- * client that has gone meanwhile is put back.
+ * Receives the reply of a blocking command. Until then the client's later commands wait, as in Redis. An
+ * element that was popped for a client that has gone meanwhile is put back.
  */
 export class BlockReceiver implements Receiver {
   readonly #session: Session;
@@ -48,14 +48,14 @@ export class BlockReceiver implements Receiver {
     return this.#hangUp();
   }
 
-  /** No reply, as in Redis, and commands behind it do not run. */
+  /** Closes the connection without a reply, as Redis does. The client's later commands do not run. */
   #hangUp(): Reply {
     this.#session.closeAfterReply();
     return NO_REPLY;
   }
 }
 
-/** For a login or a change of users that takes a while: what comes behind it has the new rights. */
+/** Holds a client's later commands until its login or change of users ends, so they get the new rights. */
 export class LoginReceiver implements Receiver {
   readonly #session: Session;
 
@@ -70,15 +70,15 @@ export class LoginReceiver implements Receiver {
   }
 }
 
-/** The dataset command that a local command stands for: dispatched next, in its place. */
+/** The dataset command that a local one, such as EXEC or WATCH, returns to be dispatched in its place. */
 export class Internal extends Deferred {
   readonly command: DataCommand;
   /** The command as other nodes and the log see it. */
   readonly args: Args;
   readonly request: unknown;
-  /** Creates the reply's receiver once the command is under way; null: the client gets the reply as is. */
+  /** Creates the reply's receiver once the command is under way. With null, the reply is sent as it is. */
   readonly receiver: (() => Receiver) | null;
-  /** It is under way, or was refused: the client's command will not be tried again. */
+  /** Called when the command is under way or refused, and so the client's command will not be retried. */
   readonly sent: () => void;
 
   constructor(setup: Pick<Internal, 'command' | 'args' | 'request' | 'receiver' | 'sent'>) {
@@ -91,16 +91,16 @@ export class Internal extends Deferred {
   }
 }
 
-/** A command of this node's own, as an {@link Internal}. */
+/** Wraps one of this node's own commands for the dispatcher. */
 export function ownCommand(command: DataCommand, args: Args, receiver: Receiver): Internal {
   const request = command.parse(args);
   return new Internal({ command, args, request, receiver: () => receiver, sent: () => {} });
 }
 
-/** `RAFT <cmd>` was read: `<cmd>` is dispatched next. */
+/** A command that another one, such as `RAFT <cmd>`, returns to be looked up and dispatched in its place. */
 export class Explicit extends Deferred {
   readonly args: Args;
-  /** It may be a command unknown to clients. */
+  /** The command may be an internal one, which clients cannot name. */
   readonly isInternal: boolean;
 
   constructor(args: Args, isInternal: boolean) {

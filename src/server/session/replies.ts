@@ -15,7 +15,7 @@ import { REPLY_OF_READ, REPLY_OF_WRITE, REPLY_READY } from './reply-state.ts';
 import type { HostOf, TransportOf } from './session-host.ts';
 import { outageIn, standaloneError, standaloneReply } from './standalone-errors.ts';
 
-/** The place of one command's reply. */
+/** What this file needs of a `PendingReply`. Importing that class would close a cycle. */
 interface Queued {
   order: number;
   state: number;
@@ -28,7 +28,7 @@ interface Queued {
   received(reply: Reply): Reply;
 }
 
-/** Whom the replies are for. */
+/** What this file needs of a `Session`. */
 interface Addressee {
   readonly clientId: number;
   readonly mode: ClientMode;
@@ -48,11 +48,11 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
   readonly #host: HostOf<Client, Pending>;
   readonly out: ReplyWriter = new ReplyWriter(this);
   readonly #queue = new ReplyQueue<Pending>();
-  /** Of the replies that wait in the queue. */
+  /** Lets equal strings in the queued replies share their memory. */
   #texts: SharedTexts | null = null;
-  /** Position of the first command that was dropped; 0: none was. */
+  /** The position of the first command that is left unanswered ({@link drop}), or 0 if there is none. */
   #gap = 0;
-  /** Pending commands after which no more are read. */
+  /** With this many pending commands, no more are read. */
   #window = MAX_PENDING_COMMANDS;
   /** Where each reply in `out` ends, for a transport that sends them one by one. */
   #replyEnds: number[] | null = null;
@@ -64,11 +64,11 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
   maxUnread: number = MAX_UNREAD_REPLY_BYTES;
   /** Collects what (UN)SUBSCRIBE confirms while it runs inside a transaction. */
   confirmations: ReplyWriter | null = null;
-  /** The client's entry is being applied: its later reads must see all of that, woken commands included. */
+  /** The client's entry is being applied. Its later reads wait to see all effects, also of woken commands. */
   isApplying = false;
-  /** Bytes of what was pushed and waits behind replies: nothing else bounds it. */
+  /** The bytes of push messages that wait behind replies. They count for the output buffer limits. */
   pushed = 0;
-  /** Of the reply that is being encoded. */
+  /** The kind of the reply that is being encoded. It decides how much memory the reply may take. */
   replyKind: ReplyKind = 'read';
 
   constructor(client: Client, host: HostOf<Client, Pending>) {
@@ -90,7 +90,7 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
     return ends;
   }
 
-  /** Commands without a reply yet. */
+  /** The number of commands that have no reply yet. */
   get pending(): number {
     return this.#queue.length;
   }
@@ -119,7 +119,7 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
     return this.unread > this.maxUnread || this.out.length > this.maxUnread;
   }
 
-  /** The client sends everything before it reads anything: its replies are produced all the same. */
+  /** Lifts the limit on unread replies, for a client that sends all its commands before it reads any. */
   answerUnread(): void {
     this.maxUnread = Number.POSITIVE_INFINITY;
     this.drain();
@@ -150,8 +150,8 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
   }
 
   /**
-   * Waiting reads behind every write of this session that may be in the log: any leader may run
-   * them. Reads before such a write run just before it is applied, or share its fate.
+   * Returns the waiting reads that any leader may run: those behind all of the session's writes that may be
+   * in the log. A read before such a write runs just before that is applied, or fails with it.
    */
   movableReads(): Pending[] {
     return this.#queue.readsAfterLastWrite();
@@ -167,7 +167,7 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
     this.#queue.push(pending);
   }
 
-  /** For a command that another node answers. */
+  /** Enqueues a command that another node answers. Such commands have their own limit. */
   enqueueRelayed(pending: Pending): void {
     this.#window = MAX_RELAYED_COMMANDS;
     this.enqueue(pending);
@@ -221,14 +221,14 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
     this.client.transport.close();
   }
 
-  /** A reply that was pending has arrived. */
+  /** Takes the reply of a pending command, and writes it when the earlier replies are written. */
   finish(pending: Pending, raw: Reply): void {
     const reply = this.#received(pending, raw);
     if (this.#queue.first !== pending || this.leavesUnread) {
       this.#keep(pending, reply);
       return;
     }
-    // Though it is answered at once: otherwise commands behind waiting reads would wait forever.
+    // A list of waiting reads may still hold the command, and must see that it is answered.
     pending.state = REPLY_READY;
     this.#answer(pending, reply);
     if (this.#queue.length > 0) this.drain();
@@ -275,7 +275,7 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
       this.write(reply, pending.protocol, kindOf(pending), pending);
       this.#host.replied(pending, this.out.length - length);
     }
-    // Nothing to send, but there is room to read on.
+    // There is nothing to send, but the connection may now read further commands.
     else this.#markDirty();
   }
 
@@ -302,9 +302,9 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
   }
 
   /**
-   * A write is about to be applied: reads queued before it must not see it. They may run with an
-   * unconfirmed barrier: the write was appended after they arrived, and a majority has it, so this
-   * node led when they arrived. `failure`: its fate is unknown, and they get this instead.
+   * Runs the reads that are queued before a write that is about to be applied, since they must not see it.
+   * Their barrier need not be confirmed: the write was appended after they arrived and a majority has it, so
+   * this node led when they arrived. If the write's outcome is unknown, they get `failure` instead.
    */
   runReadsBefore(pending: Pending, failure: Reply = null): void {
     for (;;) {

@@ -44,21 +44,21 @@ export class Session implements LocalSession {
   mode: ClientMode;
   readonly replies: Replies<Session, PendingReply>;
   readonly share: Share<Session>;
-  /** Its queue in the proxy; null until it has a proxied command. */
+  /** The session's queue in the proxy, or null until one of its commands is proxied. */
   proxied: {
     readonly isIdle: boolean;
     readonly hasGoneBySlot: boolean;
     readonly usesBatches: boolean;
   } | null = null;
-  /** Set by the waiting list. */
+  /** The session's current or latest wait. The waiting list sets it. */
   waiter: Waiter | null = null;
-  /** When one of its commands has last stopped waiting for a leader, by the monotonic clock. */
+  /** When a command of this session last stopped waiting for a leader, by the monotonic clock. */
   heldUntil = 0;
-  /** Set for the client of another node. */
+  /** Set if the client is connected to another node, which proxies its commands to this one. */
   remote: RemoteClient | null = null;
-  /** Set for one of this node's own sessions while it works for a client, whose patience it shares. */
+  /** The client for which this internal session works. The session waits out outages if that client does. */
   principal: Session | null = null;
-  /** Other groups are locked for its command, and can be released as long as that has not run. */
+  /** The command's transaction has locked other groups, so it gives up in an outage unless it was sent. */
   holdsLocks = false;
 
   name = '';
@@ -68,52 +68,52 @@ export class Session implements LocalSession {
   protocol: 2 | 3 = 2;
   user = 'default';
   authenticated = false;
-  /** It has shown its certificate before this node knew the users. */
+  /** The client showed its certificate before this node knew the users, so it must connect again. */
   isUnidentified = false;
   passwordHash = '';
   isSecure = false;
   readonly knowsCluster: boolean = false;
-  /** It is an operator's tool, which is told of an outage even on the standalone port. */
+  /** The client is an operator's tool, which gets the errors of an outage even on the standalone port. */
   readonly wantsErrors: boolean = false;
   isNode = false;
   readonly readOnly: boolean = false;
   replyMode: ReplyMode = 'on';
   noEvict = false;
   noTouch = false;
-  /** It has sent MONITOR. */
+  /** The client has sent MONITOR. */
   isMonitor = false;
   lastCommand = 'NULL';
-  /** A read that may repeat without being checked, while nothing else has run (`dispatch/repeats.ts`). */
+  /** The last command, if it is a read whose repetition can skip the checks (`dispatch/repeats.ts`). */
   repeatable: object | null = null;
   commands = 0;
-  /** Commands that its scripts have run. */
+  /** The number of commands that the client's scripts have run. */
   scriptCommands = 0;
-  /** Between MULTI and EXEC. */
+  /** The open transaction, between MULTI and EXEC. */
   transaction: Transaction | null = null;
   watches: Watches | null = null;
-  /** Null: none. */
+  /** The client's channels and patterns, or null if it has subscribed to none. */
   subscriptions: ClientSubscriptions | null = null;
-  /** Null: it does not keep what it reads. */
+  /** The state of CLIENT TRACKING, or null while that is off. */
   readonly tracking: ClientTracking | null = null;
 
-  /** Connected beyond `maxclients`: may administrate, or turn out to be a node. */
+  /** The client is beyond `maxclients`. It may only administrate, or turn out to be a node. */
   isSurplus = false;
-  /** Sends no more commands: the connection closes when everything is answered. */
+  /** No more commands are read, and the connection closes when all are answered. */
   closing = false;
   /** The transport is gone; replies have nowhere to go. */
   gone = false;
   /** The client has stopped sending and may be dead: none of its commands may block. */
   hasHungUp = false;
-  /** An outage has cost it a command, so no later one may begin or be sent again. */
+  /** An outage has ended one of the client's commands, so no later one may begin or be sent again. */
   hasGivenUp = false;
-  /** This node has run a dataset command for it as the leader. */
+  /** This node has run a dataset command of this client as the leader. */
   isServed = false;
   lastWrite: LogIndex = NO_INDEX;
-  /** An EXEC that also runs commands here is under way: later commands wait. */
+  /** Later commands wait for the one that is under way, such as a blocking command or a login. */
   isExecuting = false;
-  /** The blocking command it waits in, from the moment it was sent off. */
+  /** The client's blocking command, from its dispatch until its reply. */
   blockedOn: PendingReply | null = null;
-  /** What a blocking command took, until the transport has the reply. */
+  /** What a blocking command has popped. It is put back if the client goes before the reply is sent. */
   unsent: { readonly pending: PendingReply; readonly reply: Reply } | null = null;
 
   constructor(setup: Pick<Session, 'id' | 'host' | 'transport' | 'port' | 'authenticated'>) {
@@ -127,7 +127,7 @@ export class Session implements LocalSession {
     this.mode = this.updateMode({ isStandalone: setup.port.isStandalone === true });
   }
 
-  /** The only way to change what the mode depends on. Without `changes`, a setting has changed. */
+  /** Applies the client's choices and computes its mode again. Call it without any when a setting changes. */
   updateMode({
     isStandalone = this.mode.isStandalone,
     ...changes
@@ -138,7 +138,7 @@ export class Session implements LocalSession {
     return this.mode;
   }
 
-  /** Whether its client, at this node or another, must not get the error of an outage. */
+  /** Whether the client, at this node or another, must not get the error of an outage. */
   get hidesOutages(): boolean {
     if (this.remote !== null) return (this.remote.observation & HIDES_OUTAGES) !== 0;
     return (this.principal ?? this).mode.hidesOutages;
@@ -154,7 +154,7 @@ export class Session implements LocalSession {
     return isAwaited ? LIMITS.outageHold : 0;
   }
 
-  /** The same for a command that has not run, and waits for an outage to end. */
+  /** Like {@link outcomeHold}, for a command that has not run and waits for an outage to end. */
   get outageHold(): number {
     return this.holdsLocks ? 0 : this.outcomeHold;
   }
@@ -177,22 +177,22 @@ export class Session implements LocalSession {
     return this.host.clientIdBase + this.id;
   }
 
-  /** Commands without a reply yet. */
+  /** The number of commands that have no reply yet. */
   get pending(): number {
     return this.replies.pending;
   }
 
-  /** Commands worth waiting for: a blocked one may never be answered. */
+  /** The number of pending commands without a blocked one, which may never be answered. */
   get unanswered(): number {
     return this.pending - (this.blockedOn === null ? 0 : 1);
   }
 
-  /** Another node answered with this much applied: nothing older may be read here from now on. */
+  /** Another node had applied this index when it answered, so later reads must not see an older state. */
   hasSeen(applied: number): void {
     this.lastWrite = maxIndex(this.lastWrite, asLogIndex(applied));
   }
 
-  /** Answers the command being read, in order. */
+  /** Answers the command that is being dispatched, behind the replies of earlier commands. */
   reply(reply: Reply): void {
     // CLIENT REPLY SKIP itself gets no reply, and silences the next command.
     if (reply === NO_REPLY) {
@@ -222,7 +222,7 @@ export class Session implements LocalSession {
     this.reply(error);
   }
 
-  /** Sends what is no reply: behind the replies that are under way, but for a command that blocks. */
+  /** Sends a push message. It follows the pending replies, unless the client waits in a blocking command. */
   push(reply: Reply): void {
     if (this.pending > 0 && this.blockedOn === null) {
       const pending = new PendingReply(this, PUSHED);
@@ -236,8 +236,8 @@ export class Session implements LocalSession {
   }
 
   /**
-   * Like {@link push}, but ahead of the replies of commands that have not run yet. `isVouched`: the leader
-   * has said that of the proxied ones.
+   * Like {@link push}, but ahead of the replies of commands that have not run yet. With `isVouched`, the
+   * leader has said that the unanswered proxied commands had not run when it sent the message.
    */
   pushEarly(reply: Reply, isVouched = false): void {
     const first = this.replies.first;
@@ -252,7 +252,7 @@ export class Session implements LocalSession {
     else this.push(reply);
   }
 
-  /** A reply that was pending has arrived. */
+  /** Takes the reply of a pending command, and writes it when the earlier replies are written. */
   finish(pending: PendingReply, reply: Reply): void {
     this.replies.finish(pending, reply);
   }
@@ -262,7 +262,7 @@ export class Session implements LocalSession {
     this.watches?.clear();
   }
 
-  /** Whether the reply to the command being read must not be sent. */
+  /** Whether CLIENT REPLY suppresses the reply to the current command. Asking uses up a SKIP. */
   takeSilence(): boolean {
     if (this.replyMode === 'on') return false;
     if (this.replyMode === 'skip-next') this.replyMode = 'on';
@@ -303,59 +303,59 @@ export class PendingReply implements Proposal {
   command: DataCommand | LocalCommand;
   request: unknown;
   readonly db: number;
-  /** Whose rights count, whoever logs in behind it; empty: it is a node's own. */
+  /** The user whose permissions count, even if another logs in later. Empty for a node's commands. */
   readonly user: string;
-  /** In a sharded group: the slot of its keys. */
+  /** The slot of the command's keys, if the group is sharded. */
   slot: number = NO_SLOT;
-  /** Read: it arrived before this node had a slot map, so {@link slot} is not computed yet. */
+  /** The read arrived before this node had a slot map, so {@link slot} is not computed yet. */
   predatesSlots = false;
-  /** Of the placement rules by which {@link slot} was computed. */
+  /** The version of the placement rules by which {@link slot} was computed. */
   rulesVersion = 0;
-  /** Set if its entry needs more than the database. */
+  /** The header of the command's log entry, or null if that would hold only the database. */
   header: EntryHeader | null = null;
   record: Buffer | null = null;
   recordStart = 0;
-  /** Read: its barrier is a read index that this follower has asked the leader for. */
+  /** The read's barrier is a read index that this follower has asked the leader for. */
   isFollowerRead = false;
-  /** Read: it runs other commands, with the permissions of {@link user}. */
+  /** The read is a script, transaction or search that checks the permissions of {@link user} as it runs. */
   isRestricted = false;
   /** A later HELLO does not change how this reply is encoded. */
   protocol: 2 | 3;
-  /** Write: its entry. Read: the index that must be applied before it runs. */
+  /** The index of a write's log entry, or the index that must be applied before a read runs. */
   index: LogIndex = NO_INDEX;
   term: Term = NO_TERM;
   bytes = 0;
-  /** Read: the barrier that must be confirmed before it runs. */
+  /** The leadership check that a majority must confirm before the read runs, or 0 if none is needed. */
   barrier = 0;
-  /** Read: the log's time when it arrived. */
+  /** The log's time when the read arrived. It decides which keys have expired. */
   time: UnixMs = asUnixMs(0);
-  /** Read: for MOVED, its first key or the cluster slot of that; 0 without keys. */
+  /** The read's first key or that key's slot, in case it is answered with MOVED. It is 0 without keys. */
   route: string | number = 0;
   /**
-   * The command in RESP, if it may be needed again: a read that another node may run when this one
-   * no longer leads, or a blocking command.
+   * The command in RESP, if it may be needed again. That is so for a blocking command, and for a read that
+   * another node may run when this one no longer leads.
    */
   sent: Buffer | null = null;
-  /** The same, if tracking or a command log may need its arguments. */
+  /** The command in RESP, if tracking or a command log may need its arguments. */
   observed: Buffer | null = null;
-  /** See observation.ts. */
+  /** What to track, measure and report when the command runs, as the bits of `observation.ts`. */
   observation = 0;
-  /** Its position among the session's commands. */
+  /** The command's position among those of its session. */
   order = 0;
   /** The client asked for no reply (CLIENT REPLY). */
   readonly silent: boolean;
-  /** It may wait long for its answer: time limits do not apply. */
+  /** The command may block, so the usual time limits do not apply. */
   isPatient = false;
-  /** Blocking command: when it arrived, by the monotonic clock. */
+  /** When a blocking command arrived, by the monotonic clock. */
   arrivedAt = 0;
   /** With `enable-advance-time`: the sum of the advances before this blocking command arrived. */
   timeOffset: number | undefined = undefined;
-  /** It did not find what it wanted at once. */
+  /** The command has blocked, because it did not find what it wanted at once. */
   hasWaited = false;
-  /** Turns the reply into what the client gets; null: the client gets the reply itself. */
+  /** Turns the reply into what the client gets. Without a receiver, the client gets the reply itself. */
   receiver: Receiver | null = null;
   reply: Reply = null;
-  /** Bytes, about, if it is no reply but was pushed. */
+  /** The approximate bytes of a push message that waits in this place, or 0 for a command's reply. */
   pushed = 0;
 
   constructor(
@@ -374,7 +374,7 @@ export class PendingReply implements Proposal {
     this.silent = state !== PUSHED && session.takeSilence();
   }
 
-  /** The reply has arrived, from wherever. */
+  /** Returns what the client gets for the reply that has arrived. */
   received(reply: Reply): Reply {
     return this.receiver === null ? reply : this.receiver.receive(reply);
   }
@@ -409,7 +409,7 @@ export class PendingReply implements Proposal {
   }
 
   outcomeUnknown(): void {
-    // Without its link, the client's node turns to its own log.
+    // Closing the link makes the client's node look for the outcome in its own log.
     if (this.session.remote !== null && this.header?.node) this.session.transport.close();
     // The entry may be truncated: reads must not wait for the log to reach its index again.
     if (this.session.lastWrite === this.index) this.session.lastWrite = NO_INDEX;

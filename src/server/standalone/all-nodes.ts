@@ -66,7 +66,7 @@ interface RequestServer<Body> {
 export class AllNodes {
   readonly #host: Parts;
   readonly #servers: Map<string, RequestServer<unknown>> = new Map();
-  /** Not those of `groups.calls`: slot moves must not wait behind these requests. */
+  /** Not those of `sharding.calls`: slot moves must not wait behind these requests. */
   readonly #clients: Map<string, GroupClient> = new Map();
   #hasStarted = false;
 
