@@ -90,7 +90,6 @@ export class Server {
   readonly listeners: Listeners;
   readonly facts: NodeFacts;
   readonly proxy: ProxyClient;
-  readonly earlyEvents: ServerEvents;
   readonly own: OwnCommands;
   readonly staleness: StalenessBound = new StalenessBound(this);
   readonly demotion: Demotion;
@@ -145,7 +144,7 @@ export class Server {
     this.listeners = new Listeners(this);
     this.facts = new NodeFacts(this);
     this.proxy = new ProxyClient(this, new ProxyObservation(this));
-    this.earlyEvents = this.events.reservePlace();
+    const earlyEvents = this.events.reservePlace();
     this.own = new OwnCommands(this);
     this.demotion = new Demotion(this);
     this.admin = new Admin(this, this.table);
@@ -170,7 +169,7 @@ export class Server {
     new Announcer(this);
     new Voucher(this, setup.vouch);
     this.lifecycle = new Lifecycle(this, this.#output, setup);
-    for (const feature of setup.features({ ...this })) this.#add(feature);
+    for (const feature of setup.features({ ...this, earlyEvents })) this.#add(feature);
     config.onChange((name) => this.#reconfigure(name));
   }
 
