@@ -67,7 +67,8 @@ export class SlotRouter implements Interceptor, SlotRules {
   /** A group without a slot map may be about to get one, by which the command would go elsewhere. */
   #waitForFirstMap(replica: Replica, session: Session, task: Task): Wait | null {
     const { groups, held } = this.#host;
-    if (needsAllGroups(this.#host, session, task.command)) return held.forSlotMap(LOADING);
+    if (session.mode.isStandalone && needsAllGroups(this.#host, session, task.command))
+      return held.forSlotMap(LOADING);
     if (groups.store.isSharding && replica.isLeader && (!task.isRead || task.waits))
       return held.forSlotMap(NO_LEADER);
     if (!groups.founding.isPending) return null;
