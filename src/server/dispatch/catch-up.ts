@@ -55,8 +55,9 @@ export class CatchUp {
 
   /** No client may notice that a follower has paced its entries after a start. */
   holdsForSlowStart(session: Session, args: Args, replica: Replica): boolean {
-    if (session.transport.kind !== 'socket' || lastWait(session) !== undefined) return false;
     const isOver = (): boolean => replica.applied >= replica.slowStart.delayedUntil;
+    if (isOver()) return false;
+    if (session.transport.kind !== 'socket' || lastWait(session) !== undefined) return false;
     replica.awaitCommits();
     const hasExpired = (waited: number): boolean => waited >= MAX_SLOW_START_WAIT;
     return this.#host.waiting.hold(session, args, {

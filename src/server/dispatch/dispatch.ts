@@ -1,5 +1,5 @@
 import { assert, unreachable } from '../../base/assert.ts';
-import type { UnixMs } from '../../base/ids.ts';
+import { NO_INDEX, type UnixMs } from '../../base/ids.ts';
 import type { DataCommand } from '../../commands/command.ts';
 import { arityError, LevelError } from '../../commands/command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
@@ -83,27 +83,26 @@ export class Dispatcher {
     const { statistics, node } = this.#host;
     const { replica } = node;
     if (lastWait(session) === undefined) statistics.commands++;
-    const isPacing = replica !== null && replica.applied < replica.slowStart.delayedUntil;
+    const isPacing = replica !== null && replica.slowStart.delayedUntil !== NO_INDEX;
     if (isPacing && this.#catchUp.holdsForSlowStart(session, args, replica)) return;
     if (session.isExecuting) this.#holds(session, args, EARLIER_COMMANDS);
-    else this.#lookUp(session, args);
+    else {
+      session.tracking?.begins(session.commands, session.transaction !== null);
+      const { table } = session.port;
+      const command =
+        session.transport.kind === 'proxy' ? table.resolveInternal(args) : table.resolve(args);
+      if (isError(command)) this.#notFound(session, command, args);
+      else this.#check(session, command, args);
+    }
     if (session.isMonitor) statistics.observer.monitors.dispatched(session);
   }
 
-  #lookUp(session: Session, args: Args): void {
-    session.tracking?.begins(session.commands, session.transaction !== null);
-    const { table } = session.port;
-    const command =
-      session.transport.kind === 'proxy' ? table.resolveInternal(args) : table.resolve(args);
-    if (!isError(command)) {
-      this.#check(session, command, args);
-      return;
-    }
+  #notFound(session: Session, error: ErrorReply, args: Args): void {
     // A node that is replaying its log may not have reached the command's feature level yet.
-    const wait = command instanceof LevelError ? this.#host.held.forLevel() : null;
+    const wait = error instanceof LevelError ? this.#host.held.forLevel() : null;
     if (this.#holds(session, args, wait)) return;
     if (isForeignCommand(args)) this.#host.clients.get(session.id)?.fail(FOREIGN_COMMAND);
-    else session.refuse(wait?.error ?? command);
+    else session.refuse(wait?.error ?? error);
   }
 
   #check(session: Session, command: Task['command'], args: Args): void {

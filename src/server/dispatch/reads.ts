@@ -219,7 +219,8 @@ export class Reads {
     const replica = this.#attached?.replica;
     if (replica === undefined || replica.applied < pending.index) return false;
     if (pending.session.share.isSpent || !this.isConfirmed(replica, pending)) return false;
-    return this.#host.services.slotReads?.awaitsLock(replica, pending) !== true;
+    const { hasLocks } = replica.keyspace.crossGroup.ledger;
+    return !hasLocks || this.#host.services.slotReads?.awaitsLock(replica, pending) !== true;
   }
 
   isConfirmed(replica: Replica, pending: PendingReply): boolean {
@@ -235,12 +236,15 @@ export class Reads {
     const { replica, runner } = this.#attached ?? fail('only a node with a dataset reads');
     const { keyspace } = replica;
     const { access, services } = this.#host;
+    // Without a slot map and without locks, sharding has nothing to say.
+    const isPlain = keyspace.slots === null && !keyspace.crossGroup.ledger.hasLocks;
+    const rules = isPlain ? undefined : services.slotReads;
     const refusal =
-      services.slotReads?.refusal(keyspace, pending) ??
+      rules?.refusal(keyspace, pending) ??
       (pending.isFollowerRead ? this.#recheck(pending, command) : null);
     if (refusal !== null) return refusal;
     if (command.usesIndex !== undefined) pending.isRestricted = access.restricts(pending);
-    const time = services.slotReads?.heldTime(keyspace, pending) ?? null;
+    const time = rules?.heldTime(keyspace, pending) ?? null;
     if (time === null) return runner.run(command, pending, pending, asView);
     pending.time = time;
     return keyspace.at(time, () => runner.run(command, pending, pending));

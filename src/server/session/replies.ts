@@ -265,8 +265,8 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
   }
 
   #answer(pending: Pending, reply: Reply): void {
-    assert(this.#queue.first === pending, 'replies leave in the order of their commands');
-    this.#queue.shift();
+    const first = this.#queue.shift();
+    assert(first === pending, 'replies leave in the order of their commands');
     if (this.#queue.length === 0) this.#window = MAX_PENDING_COMMANDS;
     if (this.#texts !== null && this.#queue.first?.state !== REPLY_READY) this.#texts = null;
     this.pushed -= pending.pushed;

@@ -31,8 +31,8 @@ export class ReplyQueue<T extends Queued> {
     if (command.state === REPLY_OF_READ) this.noteRead(command);
   }
 
-  shift(): void {
-    this.#queue.shift();
+  shift(): T | undefined {
+    return this.#queue.shift();
   }
 
   /** A command in the queue has become a waiting read. */

@@ -67,7 +67,6 @@ export class SlotReads implements SlotReadRules {
 
   /** A read waits only for the locks that it finds when its turn comes, since others may follow at once. */
   awaitsLock({ keyspace, clock, applied, isLeader }: Replica, pending: PendingReply): boolean {
-    if (!keyspace.crossGroup.ledger.hasLocks) return false;
     const now = this.#host.world.clock.monotonic();
     if (!pending.hasWaited) {
       pending.hasWaited = true;
