@@ -61,6 +61,10 @@ export class Server extends BareServer {
     super({ ...setup, features: (core) => allFeatures(core).filter(({ open }) => !open) });
     Object.assign(this, { groups: this.services.sharding, replication: this.services.replication });
   }
+
+  get isStopping(): boolean {
+    return this.lifecycle.isStopping;
+  }
 }
 
 export const isStandaloneClient = ({ mode }: Session): boolean => mode.seesAllGroups;

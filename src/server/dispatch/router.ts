@@ -69,6 +69,7 @@ export class Router {
     // A former leader may still refuse commands of this session, which then must run here first.
     if (session.proxied?.isIdle === false) return EARLIER_COMMANDS;
     // The proxy ends a blocking pop whose timeout has passed in an outage, as it does on a follower.
+    // For another node's client `heldFor` is 0, because that node keeps the time.
     if (waits && session.hidesOutages && overduePop(command, args, session.heldFor) !== null)
       return this.#proxyInOrder(session);
     if (!isRead && this.#fairTurns.holdsWrite(session)) return EARLIER_COMMANDS;

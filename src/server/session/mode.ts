@@ -25,6 +25,7 @@ export type ModeSettings = Pick<
 
 interface Client extends Omit<ModeChoices, 'isStandalone'> {
   readonly transport: { readonly kind: 'socket' | 'proxy' | 'own' };
+  readonly mode: ClientMode;
   readonly remote: { readonly observation: number } | null;
   readonly tracking: object | null;
   readonly wantsErrors: boolean;
@@ -34,8 +35,8 @@ interface Client extends Omit<ModeChoices, 'isStandalone'> {
 export function modeOf(
   client: Client,
   settings: ModeSettings,
-  isStandalone = false,
   isHoldChosen = false,
+  isStandalone: boolean = client.mode.isStandalone,
 ): ClientMode {
   const { transport, remote, knowsCluster, readOnly, tracking } = client;
   const isOnMainPort = transport.kind === 'socket' && !isStandalone;

@@ -134,7 +134,7 @@ export class Session implements LocalSession {
   }: Partial<ModeChoices & Pick<Session, 'tracking' | 'wantsErrors'>> = {}): ClientMode {
     Object.assign(this, changes);
     const isHoldChosen = isStandalone && this.host.config.isChosen('raft.election-hold');
-    this.mode = modeOf(this, this.host.settings, isStandalone, isHoldChosen);
+    this.mode = modeOf(this, this.host.settings, isHoldChosen, isStandalone);
     return this.mode;
   }
 

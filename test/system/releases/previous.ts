@@ -17,7 +17,9 @@ export const crossesGroups: boolean = existsSync(path.join(PREVIOUS ?? '', 'src/
 
 export const skipUnlessStandbys: string | false =
   skip ||
-  (!existsSync(path.join(PREVIOUS ?? '', 'src/server/replication/cluster')) &&
+  (!['server', 'features'].some((folder) =>
+    existsSync(path.join(PREVIOUS ?? '', `src/${folder}/replication/cluster`)),
+  ) &&
     'that release has no standbys of whole clusters');
 
 /** Release 0.1 does not report its level. */
