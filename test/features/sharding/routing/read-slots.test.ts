@@ -296,3 +296,29 @@ t.test('a key that a transaction has found does not expire for a read ahead of i
   );
   t.same([after(60, 'pttl b', 0), after(60, 'pttl b', -1)], [1, -2]);
 });
+
+t.test(
+  'a proxied read runs here only while its keys have not left, and are not locked',
+  async (t) => {
+    const isOutOfReach = (rig, line) =>
+      rig.host.services.slotReads.isOutOfReach(rig.keyspace, rig.read(line));
+    const split = () => new ReadsRig().shard(SPLIT);
+    t.same(
+      ['get a', 'get b', 'get c'].map((line) => isOutOfReach(split(), line)),
+      [true, false, false],
+    );
+    t.same(
+      ['get b', 'get c'].map((line) => isOutOfReach(split().lock(), line)),
+      [true, false],
+    );
+    t.notOk(isOutOfReach(new ReadsRig(), 'get a'), 'an unsharded group has all keys');
+  },
+);
+
+t.test('a lock keeps a read out even in a group without a slot map', async (t) => {
+  const rig = new ReadsRig().lock();
+  rig.read('get b').slot = 3300;
+  t.same(rig.confirm(), []);
+  rig.now += lockWaitTime(rig.settings);
+  t.same(rig.after('memberTick'), ['TRYAGAIN']);
+});
