@@ -125,11 +125,10 @@ export const INVARIANT_BUGS: Bugs = {
       Router,
       'route',
       (original, session, ...rest) => {
-        const { proxied } = session;
-        session.proxied = null;
-        const route = original(session, ...rest);
-        session.proxied = proxied;
-        return route;
+        // The dispatcher's assertion trusts the same getter, so only the simulator's check can notice.
+        if (session.proxied !== null)
+          Object.defineProperty(session.proxied, 'isIdle', { value: true });
+        return original(session, ...rest);
       },
     ],
     caught: caught(BANK, "while its client's \\w+ is proxied"),
