@@ -70,7 +70,7 @@ export const FEED_FACTS: Schema = object(
     ...fields(nullable(NUMBER), 'openFor sourceTime'),
     isCopying: FLAG,
   },
-  { limit: COUNT },
+  { limit: COUNT, isBusy: FLAG },
 );
 
 export const FEED_PROGRESS: Schema = object(

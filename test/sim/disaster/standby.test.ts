@@ -219,6 +219,34 @@ t.test('the same holds for a move, which is paused earlier', async (t) => {
   t.ok(simulation.now - began < 3000, `${simulation.now - began} ms`);
 });
 
+t.test(
+  'a first copy pauses no writes while a leader compacts its log on a hung disk',
+  async (t) => {
+    const sites = new Sites(SEED, [1, 1, 3], [1], ['--raft.log-max-file-size', '20000']);
+    const { source, simulation } = sites;
+    const [client, third] = [sites.connect(source), sites.connect(source, 2)];
+    sites.follow();
+    source.pass(2000);
+    sites.connect(sites.standby).call('REPLICAOF', 'NO', 'ONE');
+    for (let i = 0; i < 30; i++) third.call('SET', 'a', 'x'.repeat(200));
+    source.pass(300);
+    const { machine, server } = source.leader(2);
+    const isCompacting = () => server.node.replica.snapshots.checkpoints.cutting !== null;
+    third.send('BGSAVE');
+    for (let i = 0; i < 20_000 && !isCompacting(); i++) source.pass(0.05);
+    machine.disk.slowSyncs(6000);
+    source.pass(20);
+    sites.follow();
+    source.pass(1000);
+    t.ok(isCompacting());
+    const began = simulation.now;
+    t.equal(client.call('MSET', 'b', 1, 'c', 2), 'OK');
+    t.ok(simulation.now - began < 500, `${simulation.now - began} ms`);
+    machine.disk.slowSyncs(0);
+    t.same(...sites.compared());
+  },
+);
+
 t.test('a REPLICAOF for each pair of groups makes one standby', async (t) => {
   const sites = new Sites(SEED, [1, 1], [1, 1]);
   sites.write(...KEYS);

@@ -60,6 +60,8 @@ export interface FeedFacts {
   readonly applied: number;
   /** The index of the snapshot that is being written; 0: none is. */
   readonly snapshot: number;
+  /** Whether a new snapshot would have to wait for other work on the disk. Absent before release 0.5. */
+  readonly isBusy?: boolean;
   readonly time: number;
   /** On a standby: the time of its own last cut. */
   readonly sourceTime: number | null;
@@ -201,6 +203,7 @@ export class FeedRequests {
       markedAt: state.markedAt ?? 0,
       applied,
       snapshot: snapshots.checkpoints.inProgress?.index ?? 0,
+      isBusy: snapshots.checkpoints.isBusy,
       time,
       sourceTime: sourceTime(keyspace),
       openFor: oldest === null ? null : time - oldest,

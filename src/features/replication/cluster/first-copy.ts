@@ -22,7 +22,7 @@ const PAUSE = 10_000;
 const LEASE = 2000;
 /** How long moves alone are paused before that, for a batch or an old lock to end. */
 const MAX_DRAINING = 10_000;
-/** How long the pause is put off for snapshots that are being written, since it would outlast them. */
+/** How long the pause is put off while a leader cannot start a snapshot, since it would last until then. */
 const PATIENCE = 30_000;
 const QUICK_POLL = 10;
 const SLOW_POLL = 1000;
@@ -146,7 +146,7 @@ export class FirstCopy implements ExportedKeys {
       if (this.#phase === 'pausing') this.#awaitStill(waited);
       else if (readings.some(({ openFor }) => (openFor ?? 0) >= PAUSE)) this.#fail(RESTLESS);
       else if (this.#phase === 'draining') this.#awaitDrained(waited);
-      else if (waited >= PATIENCE || readings.every(({ snapshot }) => snapshot === 0))
+      else if (waited >= PATIENCE || readings.every(canStartSnapshot))
         this.#beginPause('draining', waited);
     }
   }
@@ -245,4 +245,8 @@ export class FirstCopy implements ExportedKeys {
     const cursor = { consumer, time, places, ...(missed.length > 0 && { missedMoves: missed }) };
     ready({ ...first, time, version }, cursor, relationToCluster(history, answers, missed));
   }
+}
+
+function canStartSnapshot({ snapshot, isBusy }: Reading): boolean {
+  return snapshot === 0 && isBusy !== true;
 }
