@@ -29,6 +29,7 @@ function member(isLeader = true) {
     begin: () => new ConsumerCount(),
     refresh: (all) => counts.splice(0, counts.length, ...all),
   };
+  const services = { replication: { replicas: { countWith, acknowledgements } } };
   const waits = new CopyWaits({
     world: {
       clock: { monotonic: () => state.now },
@@ -37,7 +38,7 @@ function member(isLeader = true) {
     events: { turnEnded },
     node: { replica },
     own: { run: (_, answer) => questions.push(answer) },
-    services: { replication: { replicas: { countWith, acknowledgements } } },
+    services,
   });
   /** Returns the session, whose `answers` are the copies that it is told of. */
   const wait = (wanted, fields = {}) => {
@@ -60,6 +61,7 @@ function member(isLeader = true) {
     timers,
     questions,
     counts,
+    services,
   };
 }
 
@@ -239,3 +241,12 @@ t.test(
     t.equal(answers.length, 1);
   },
 );
+
+t.test('without the replication feature, a wait for replicas counts the nodes', async (t) => {
+  const { wait, pass, services } = member();
+  services.replication = undefined;
+  const { answers } = wait({ countsReplicas: true, timeout: 50 });
+  t.same(answers, []);
+  pass(50);
+  t.same(answers, [copies(1)]);
+});

@@ -8,7 +8,7 @@ import {
 import { FIRST_FOREIGN_NODE } from '../../../src/replica/outcomes/outcomes.ts';
 import { NOT_RUN_HERE } from '../../../src/server/errors.ts';
 import { MAX_UNREAD_REPLY_BYTES } from '../../../src/server/session/bounds.ts';
-import { NO_LOOP } from '../../../src/server/session/observation.ts';
+import { NO_LOOP, STANDALONE } from '../../../src/server/session/observation.ts';
 import { LeaderRig } from './leader-rig.ts';
 
 /** The size of `echo a` and its like in RESP. */
@@ -303,4 +303,16 @@ t.test('replies wait while too many are unread', async (t) => {
   t.same(rig.answer().sent(), []);
   rig.link.drained();
   t.same(rig.sent(), ['4 answered OK']);
+});
+
+t.test('a client sees all groups while its own node says that it is standalone', async (t) => {
+  const rig = new LeaderRig();
+  const modeAfter = (flags) =>
+    rig.hear(FRAME_PROXY_OBSERVE, [flags, 50]).send('echo a').session.mode;
+  const modes = [0, STANDALONE, STANDALONE, 0].map(modeAfter);
+  t.same(
+    modes.map((mode) => mode.seesAllGroups),
+    [false, true, true, false],
+  );
+  t.equal(modes[1], modes[2], 'the mode is not computed again for each command');
 });
