@@ -10,12 +10,13 @@ import type { DataCommand, Rights, RunContext, ScriptNode, Stopwatch } from './c
 import { runRecorded } from './feed/recorder.ts';
 import { READ_ONLY } from './follow/state.ts';
 import { publishes } from './pubsub/publish.ts';
+import { admitStep } from './trial/rules.ts';
 
 /** Basic cost of a command and of each word; commands that cost more charge for it themselves. */
 const STEPS_OF_A_COMMAND = 1000;
 const STEPS_OF_A_WORD = 300;
 /** With more, a command may take long that otherwise does not. */
-const FEW_WORDS = 16;
+export const FEW_WORDS = 16;
 
 /** One command of a transaction or a script. */
 export interface Step {
@@ -89,6 +90,8 @@ export function runStep(context: StepContext, step: Step): Reply {
 export function runUncharged(context: StepContext, step: Step): Reply {
   const { db, command, request, words } = step;
   if (context.keyspace.isReadOnly && command.flags.includes('write')) return READ_ONLY;
+  const { trial } = context.keyspace;
+  if (trial !== null) admitStep(context.keyspace, trial, command);
   context.db = context.keyspace.database(db);
   context.keyspace.narrator?.begins(command);
   const { stopwatch } = context;

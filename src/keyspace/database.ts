@@ -16,8 +16,11 @@ import { ACCESSED, DEADLINE, HASH, WEIGHT } from './tables/entries.ts';
 import type { KeyHash } from './tables/key-hash.ts';
 import { KeyTable } from './tables/key-table.ts';
 import { UnpackedValues } from './tables/unpacked-values.ts';
+import { readOnly } from './trial/read-only.ts';
+import { NEEDS_ENTRY } from './trial/trial.ts';
 import type { Journal } from './undo/journal.ts';
 import { KeyJournal, type RecordedKey } from './undo/key-journal.ts';
+import { recordCounters, recordedKey, recordSwap } from './undo/records.ts';
 import type { Value } from './value.ts';
 import { noteLost } from './value-codec.ts';
 import { keyBytes } from './weight.ts';
@@ -77,6 +80,11 @@ export class Database extends ReadableDatabase {
 
   /** The value of a key for a write. Deletes the key if its deadline has passed. */
   lookupWrite(key: string): Value | undefined {
+    const { trial } = this.state;
+    if (trial !== null) {
+      const value = this.peek(key);
+      return typeof value === 'object' ? readOnly(value, trial) : value;
+    }
     const id = this.#findLive(key);
     return id === -1 ? undefined : this.expiry.value(id);
   }
@@ -108,6 +116,8 @@ export class Database extends ReadableDatabase {
 
   /** Like {@link touch}, for a change that WATCH ignores. */
   touchAside(key: string, changes = 1): void {
+    // A trial that has come this far has not edited the value.
+    if (this.state.trial !== null) return;
     const id = this.#findLive(key);
     if (id === -1) return;
     const stamp = this.entries.stamp(id);
@@ -163,6 +173,7 @@ export class Database extends ReadableDatabase {
 
   /** Removes a key's deadline. Returns whether it had one. */
   persist(key: string): boolean {
+    if (this.state.trial !== null && this.deadline(key) === undefined) return false;
     const id = this.#findLive(key);
     if (id === -1 || !this.expiry.clear(id)) return false;
     this.state.checksum.expires(this.entries.word(id, HASH), 0);
@@ -262,7 +273,7 @@ export class Database extends ReadableDatabase {
 
   /** SWAPDB: `a` and `b` exchange numbers. */
   static swap(a: Database, b: Database): void {
-    if (a.#journal !== undefined) a.#recordSwap(a.#journal, b);
+    if (a.#journal !== undefined) recordSwap(a.#journal, a.state, a, b);
     a.#noteAllGone();
     b.#noteAllGone();
     const { index, history } = a;
@@ -289,7 +300,12 @@ export class Database extends ReadableDatabase {
     this.state.noteDeletion(this.index, this.entries.word(id, HASH), version);
   }
 
+  /** Every change to an existing key begins here, and every new key passes {@link #add}. */
   #findLive(key: string, includesExpired = false): number {
+    if (this.state.trial !== null) {
+      if (this.has(key)) throw NEEDS_ENTRY;
+      return -1;
+    }
     const id = this.table.find(key);
     if (id === -1) return id;
     this.#beforeWrite(id);
@@ -334,6 +350,7 @@ export class Database extends ReadableDatabase {
   }
 
   #add(key: string, value: Value, changes: number): void {
+    if (this.state.trial !== null) throw NEEDS_ENTRY;
     // Level 2 keeps a hash that a Redis master has emptied. Replicas must drop it for another type.
     if (this.state.isForSource && this.table.find(key) !== -1)
       this.#remove(this.table.find(key), value instanceof HashValue ? 'deleted' : 'fields-gone');
@@ -423,32 +440,15 @@ export class Database extends ReadableDatabase {
 
   #keysOf(journal: Journal): KeyJournal {
     if (this.#keyJournal === undefined) {
-      this.#recordCounters(journal);
+      recordCounters(journal, this.state, this.history);
       this.#keyJournal = new KeyJournal(journal, this.#revert.bind(this));
     }
     return this.#keyJournal;
   }
 
-  #recordCounters(journal: Journal): void {
-    const { state, history } = this;
-    const { dirty, expired, expiredFields } = state;
-    const { clearedAt, swappedAt } = history;
-    journal.record(0, () => {
-      Object.assign(state, { dirty, expired, expiredFields });
-      Object.assign(history, { clearedAt, swappedAt });
-    });
-  }
-
   #recordKey(journal: Journal, id: number, key: string): void {
     const keys = this.#keysOf(journal);
-    if (keys.has(key)) return;
-    const { entries, expiry } = this;
-    keys.save({
-      key,
-      value: entries.hasLongText(id) ? undefined : expiry.value(id),
-      deadline: expiry.of(id),
-      stamp: entries.stamp(id),
-    });
+    if (!keys.has(key)) keys.save(recordedKey(this.entries, this.expiry, id, key));
   }
 
   #revert(key: string, saved?: RecordedKey): void {
@@ -475,7 +475,7 @@ export class Database extends ReadableDatabase {
     const weight = this.weight;
     const unpacked = this.#unpacked;
     this.#keyJournal?.beforeClear();
-    this.#recordCounters(journal);
+    recordCounters(journal, this.state, this.history);
     journal.defer(() => state.changes.emptied(pages));
     journal.record(EMPTY_TABLES_BYTES + weight * WEIGHT_UNIT, () => {
       state.changes.emptied(this.#pages);
@@ -490,11 +490,5 @@ export class Database extends ReadableDatabase {
       this.slotIndex = null;
       state.noteDeadline(expiry.next());
     });
-  }
-
-  #recordSwap(journal: Journal, other: Database): void {
-    this.#recordCounters(journal);
-    other.#recordCounters(journal);
-    journal.record(0, () => journal.keyspace.swap(this.index, other.index));
   }
 }

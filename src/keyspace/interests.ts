@@ -9,9 +9,19 @@ export class Interests {
   readonly #changed: Set<string> = new Set();
   /** Set around a change that cannot end any wait, so that it is not noted. */
   isMuted: boolean = false;
+  /** Those of reads that wait on this node alone. They are kept apart, so that no entry depends on them. */
+  readonly ofReads: Interests | null;
+
+  constructor(ofReads: Interests | null = null) {
+    this.ofReads = ofReads;
+  }
 
   get isEmpty(): boolean {
-    return this.#waiting.size === 0;
+    return this.#waiting.size === 0 && this.ofReads?.isEmpty !== false;
+  }
+
+  get hasChanges(): boolean {
+    return this.#changed.size > 0;
   }
 
   add(name: string): void {
@@ -29,6 +39,7 @@ export class Interests {
     if (this.isMuted) return;
     const name = interestName(db, key);
     if (this.#waiting.has(name)) this.#changed.add(name);
+    if (this.ofReads?.isEmpty === false) this.ofReads.note(db, key);
   }
 
   /**
@@ -39,6 +50,7 @@ export class Interests {
     const prefix = interestName(db, '');
     const names = [...this.#waiting.keys()].filter((name) => name.startsWith(prefix));
     for (const name of names.sort()) this.#changed.add(name);
+    this.ofReads?.noteDatabase(db);
   }
 
   /** The keys that have changed since the last call, in the order of their first change. */

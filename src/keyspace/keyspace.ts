@@ -22,6 +22,7 @@ import { type RecordSink, SnapshotWriting } from './snapshot/writing.ts';
 import { EMPTY_BYTES, PROGRAMS_INDEX, SharedState } from './state.ts';
 import { DEFAULT_STREAM_LIMITS, type StreamLimits } from './stream/limits.ts';
 import { type HashSeed, KeyHash } from './tables/key-hash.ts';
+import type { Trial } from './trial/trial.ts';
 
 export type { Database } from './database.ts';
 export { PROGRAMS_INDEX } from './state.ts';
@@ -51,6 +52,7 @@ export class Keyspace {
   readonly crossGroup: CrossGroupState = this.#state.crossGroup;
   readonly at: SharedState['at'] = (time, work) => this.#state.at(time, work);
   readonly within: SharedState['within'] = (scope, work) => this.#state.within(scope, work);
+  readonly inTrial: SharedState['inTrial'] = (trial, work) => this.#state.inTrial(trial, work);
   /**
    * The system keyspace: users, scripts, functions and other internal state, as keys of a database that no
    * client can select. So they are replicated, saved and compared like all other keys.
@@ -187,6 +189,10 @@ export class Keyspace {
     this.#treatEmptiedHashes(isFollowing ? 'hide' : 'show');
   }
 
+  get trial(): Trial | null {
+    return this.#state.trial;
+  }
+
   /** Whether the running command is forbidden to change the dataset. */
   get isReadOnly(): boolean {
     return this.#state.isFollowing && !this.#state.isForSource;
@@ -266,6 +272,12 @@ export class Keyspace {
   /** Reads on this node that did not find their key. */
   get misses(): number {
     return this.#state.misses;
+  }
+
+  /** Sets {@link hits} and {@link misses} back, after a run that does not count. */
+  resetLookups(hits: number, misses: number): void {
+    this.#state.hits = hits;
+    this.#state.misses = misses;
   }
 
   /** Database `index`, which is 0 … {@link count} - 1. */

@@ -17,6 +17,7 @@ import { KeyTable } from './tables/key-table.ts';
 import { sampleId } from './tables/sample.ts';
 import { SlotIndex } from './tables/slot-index.ts';
 import { SlotKeys } from './tables/slot-keys.ts';
+import { NEEDS_ENTRY } from './trial/trial.ts';
 import { typeName, type Value } from './value.ts';
 
 type Visit = (key: string, value: Value, deadline: number | undefined) => void;
@@ -223,7 +224,7 @@ export abstract class ReadableDatabase {
   isUnchanged(key: string, version: number): boolean {
     const id = this.table.find(key);
     const changed = id === -1 ? NO_INDEX : this.history.present(this.entries.version(id));
-    if (id !== -1 && !this.expiry.isGone(id)) {
+    if (this.has(key)) {
       return changed === version && !this.expiry.isPartlyGone(id);
     }
     if (version > 0) return false;
@@ -352,7 +353,10 @@ export abstract class ReadableDatabase {
 
   #live(key: string): number {
     const id = this.table.find(key);
-    return id !== -1 && this.expiry.isGone(id) ? -1 : id;
+    if (id === -1 || this.expiry.isGone(id)) return -1;
+    const { trial } = this.state;
+    if (trial !== null && this.expiry.isDue(id, trial.time)) throw NEEDS_ENTRY;
+    return id;
   }
 
   #visit(id: number, visit: NameVisit): void {

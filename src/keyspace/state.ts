@@ -10,6 +10,7 @@ import type { CommandObserver, KeyObserver } from './observer.ts';
 import { Changes } from './snapshot/changes.ts';
 import { SlotPages } from './snapshot/slot-pages.ts';
 import { WriteOrder } from './tables/write-order.ts';
+import type { Trial } from './trial/trial.ts';
 
 /** A power of two: takes 128 KB, and one deleted key in this many looks like a given watched one. */
 const DELETION_SLOTS = 16384;
@@ -51,7 +52,9 @@ export class SharedState {
   readonly writeOrder: WriteOrder = new WriteOrder();
   readonly accesses: Accesses = new Accesses();
   /** Keys that blocked commands wait for. */
-  readonly interests: Interests = new Interests();
+  readonly interests: Interests = new Interests(new Interests());
+  /** Set while a command runs that must not change anything. */
+  trial: Trial | null = null;
   /** Which slots this group serves; null: it is not sharded. Keys of other slots are hidden. */
   slots: SlotView | null = null;
   /** The last slot map of a group that has stopped being sharded. */
@@ -117,6 +120,16 @@ export class SharedState {
       return work();
     } finally {
       this.clock = clock;
+    }
+  }
+
+  /** Runs `work`, which throws `NEEDS_ENTRY` in place of its first change. */
+  inTrial<T>(trial: Trial, work: () => T): T {
+    this.trial = trial;
+    try {
+      return work();
+    } finally {
+      this.trial = null;
     }
   }
 

@@ -31,8 +31,8 @@ export function runRecorded(
   request: unknown,
   words: Words,
 ): Reply {
-  const { recorder } = context.keyspace;
-  if (!(recorder instanceof Recorder)) return command.run(context, request);
+  const { recorder, trial } = context.keyspace;
+  if (!(recorder instanceof Recorder) || trial !== null) return command.run(context, request);
   return recorder.record(context, command, request, words);
 }
 

@@ -50,7 +50,8 @@ function runExec(context: RunContext, request: ExecRequest, isWrite: boolean): R
   const failure = failedCheck(context.keyspace, request);
   if (failure !== null) return failure;
   if (isBounded(request.steps)) return runBounded(new StepContext(context), request.steps);
-  const journal = isWrite ? new Journal(context.keyspace) : undefined;
+  const mayChange = isWrite && context.keyspace.trial === null;
+  const journal = mayChange ? new Journal(context.keyspace) : undefined;
   try {
     const replies = runSteps(new StepContext(context), request.steps, isWrite);
     journal?.commit();

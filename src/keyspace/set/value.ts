@@ -115,10 +115,15 @@ export class SetValue implements Collection {
     return this.#find(member) >= 0;
   }
 
+  /** Whether its present form can hold this many members. */
+  holds(count: number, limits: DataLimits = DEFAULT_LIMITS): boolean {
+    const most = this.#width === PACKED ? limits.setMaxListpackEntries : limits.setMaxIntsetEntries;
+    return this.#width === TABLE || count <= most;
+  }
+
   /** `count` members are about to be added: changes the form now if it cannot hold that many. */
   expect(count: number, limits: DataLimits = DEFAULT_LIMITS): void {
-    const most = this.#width === PACKED ? limits.setMaxListpackEntries : limits.setMaxIntsetEntries;
-    if (this.#width !== TABLE && count > most) this.#toTable();
+    if (!this.holds(count, limits)) this.#toTable();
   }
 
   /**

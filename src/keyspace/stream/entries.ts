@@ -146,6 +146,15 @@ export class StreamEntries {
     return removed;
   }
 
+  /** False only if {@link trim} would change nothing. */
+  wouldTrim({ bound, approximate }: StreamTrim): boolean {
+    if (this.nodeCount === 0) return false;
+    const node = this.nodes.at(this.nodes.start);
+    if (bound.kind === 'max-length')
+      return this.#length - (approximate ? node.live : 1) >= bound.maxLength;
+    return approximate ? node.endsBefore(bound.minId) : compareIds(this.first, bound.minId) < 0;
+  }
+
   #trimFirst(bound: StreamTrim['bound']): number {
     const node = this.nodes.edit(this.nodes.start);
     const cursor = new StreamCursor(node);
