@@ -45,8 +45,8 @@ export class CommandTime {
     return this.calls > FIRST_CALLS && (this.calls & (ONE_IN - 1)) !== 0;
   }
 
-  skip(): void {
-    this.#unmeasured++;
+  skip(calls = 1): void {
+    this.#unmeasured += calls;
   }
 
   measured(microseconds: number, isDistributed: boolean): void {

@@ -25,6 +25,7 @@ import { LargeCommands } from './large-commands.ts';
 import { LongTurns, reportCommand } from './long-turns.ts';
 import { Monitors, monitoredWords } from './monitors.ts';
 import { ScriptLog } from './script-log.ts';
+import { Tentative } from './tentative.ts';
 import { excerptOf, shortened, transactionOf, withoutSecrets } from './words.ts';
 
 const NOT_MEASURED = -1;
@@ -83,6 +84,8 @@ export class Observer implements Stopwatch, LocalObserver {
   #time: CommandTime | null = null;
   #microseconds = 0;
   #addedMicroseconds = 0;
+  /** Set during a run that may be repeated. */
+  #tentative: Tentative | null = null;
 
   constructor(host: ObserverHost) {
     const { world, config, logger } = host;
@@ -161,6 +164,29 @@ export class Observer implements Stopwatch, LocalObserver {
     if (this.#slowInside.length > 0) this.#slowInside = [];
   }
 
+  get isTentative(): boolean {
+    return this.#tentative !== null;
+  }
+
+  /** Until {@link endTentative}, nothing shows in statistics, logs or MONITOR. */
+  beginTentative(): void {
+    this.#tentative = new Tentative();
+  }
+
+  endTentative(isKept: boolean): void {
+    const tentative = this.#tentative;
+    this.#tentative = null;
+    if (tentative === null || !isKept) return;
+    tentative.keep(this.#isDistributed);
+    const { pending } = this.execution;
+    if (pending !== null) pending.session.scriptCommands += tentative.scriptCommands;
+  }
+
+  #report(report: () => void): void {
+    if (this.#tentative === null) report();
+    else this.#tentative.defer(report);
+  }
+
   #suspendAccesses(isSuspended: boolean): void {
     const { replica } = this.#host.node;
     if (replica !== null) replica.keyspace.accesses.isSuspended = isSuspended;
@@ -181,8 +207,9 @@ export class Observer implements Stopwatch, LocalObserver {
   stop(command: Runnable, startedAt: number, reply: unknown): boolean {
     const { execution } = this;
     const time = this.#of(command);
-    time.calls++;
-    if (isError(reply)) time.failed++;
+    const counts = this.#tentative?.of(time) ?? time;
+    counts.calls++;
+    if (isError(reply)) counts.failed++;
     if (time.isExec) execution.steps = -1;
     const scriptArgs = command === execution.scriptCommand ? execution.scriptArgs : null;
     execution.scriptCommand = null;
@@ -190,7 +217,7 @@ export class Observer implements Stopwatch, LocalObserver {
       this.#track(command, execution.args());
     }
     if (startedAt < 0) {
-      time.skip();
+      if (counts === time) time.skip();
       return false;
     }
     const isSlow = this.#measure(command, startedAt, scriptArgs);
@@ -204,14 +231,15 @@ export class Observer implements Stopwatch, LocalObserver {
     const ran = this.#world.clock.microseconds() - startedAt;
     const took = ran + this.#addedMicroseconds;
     this.#addedMicroseconds = 0;
-    this.#of(command).measured(took, this.#isDistributed);
+    if (this.#tentative === null) this.#of(command).measured(took, this.#isDistributed);
+    else this.#tentative.measured(this.#of(command), took);
     if (scriptArgs === null && steps <= 0) {
       pending?.session.share.ran(took);
       if (ran >= SHORTEST_SLOW) reportCommand(this.#world, command.name, ran / 1000);
     }
     if (took >= this.#delayedFrom) {
       const kind = command.flags.includes('fast') ? 'fast-command' : 'command';
-      this.delays.note(kind, took / 1000, this.#world.clock.wall());
+      this.#noteDelay(kind, took / 1000);
     }
     const slowFrom = Math.min(this.#slowFrom, pending?.session.remote?.slowFrom ?? this.#slowFrom);
     if (took < slowFrom || command.flags.includes('skip_slowlog')) return false;
@@ -222,6 +250,10 @@ export class Observer implements Stopwatch, LocalObserver {
       if (count >= 2 * MAX_SLOW_INSIDE) this.#slowInside.splice(0, MAX_SLOW_INSIDE);
     }
     return true;
+  }
+
+  #noteDelay(kind: 'fast-command' | 'command', milliseconds: number): void {
+    this.#report(() => this.delays.note(kind, milliseconds, this.#world.clock.wall()));
   }
 
   #track(command: Runnable, args: Args | undefined): void {
@@ -241,25 +273,32 @@ export class Observer implements Stopwatch, LocalObserver {
     execution.scriptArgs = args;
     if (execution.pending === null) return;
     const { session, observation } = execution.pending;
-    session.scriptCommands++;
+    (this.#tentative ?? session).scriptCommands++;
     if ((observation & TRACK) !== 0) this.#track(command, args);
-    if ((observation & MONITOR) === 0) return;
-    const words = monitoredWords(args);
-    if (session.remote === null) this.monitors.showLine(db, 'lua', words);
-    else session.remote.report({ kind: 'script-call', db, words });
+    if ((observation & MONITOR) !== 0) this.#showCall(session, db, monitoredWords(args));
+  }
+
+  #showCall({ remote }: Session, db: number, words: readonly string[]): void {
+    this.#report(() => {
+      if (remote === null) this.monitors.showLine(db, 'lua', words);
+      else remote.report({ kind: 'script-call', db, words });
+    });
   }
 
   scriptDenied(command: Runnable, args: Args): void {
     const { pending } = this.execution;
-    if (pending !== null) this.#host.access.deniedInScript(pending.session, command, args);
+    if (pending === null) return;
+    const kept = Args.of(args.strings());
+    this.#report(() => this.#host.access.deniedInScript(pending.session, command, kept));
   }
 
   scriptLogs(level: number, text: string): void {
-    if (!this.execution.isReplay) this.#scriptLog.write(level, text);
+    if (!this.execution.isReplay) this.#report(() => this.#scriptLog.write(level, text));
   }
 
   scriptCatches(error: ErrorReply): void {
-    if (this.execution.pending !== null) this.#host.statistics.countError(error);
+    if (this.execution.pending !== null)
+      this.#report(() => this.#host.statistics.countError(error));
   }
 
   addDuration(microseconds: number): void {
@@ -271,6 +310,10 @@ export class Observer implements Stopwatch, LocalObserver {
   }
 
   explain(words: Args | readonly string[], from: object | null): void {
+    this.#report(() => this.#explain(words, from));
+  }
+
+  #explain(words: Args | readonly string[], from: object | null): void {
     const pending = from instanceof PendingReply ? from : null;
     const session = from instanceof Session ? from : (pending?.session ?? null);
     if (this.#audited !== null) {
@@ -353,13 +396,14 @@ export class Observer implements Stopwatch, LocalObserver {
   /** Counts a command that does not run: as failed if its arguments are invalid, otherwise as rejected. */
   refuse(command: Runnable, isMisread: boolean): void {
     const time = this.#of(command);
+    const counts = this.#tentative?.of(time) ?? time;
     if (!isMisread) {
-      time.rejected++;
+      counts.rejected++;
       return;
     }
-    time.calls++;
-    time.failed++;
-    time.skip();
+    counts.calls++;
+    counts.failed++;
+    if (counts === time) time.skip();
   }
 
   /** Yields the statistics of each command that was called or rejected, in the order of first use. */
