@@ -260,11 +260,15 @@ export interface RunContext {
 export interface ScriptNode {
   /**
    * Only an `entry` runs on every node and may change anything. In a `dry-run` the leader finds out
-   * which questions an entry will ask.
+   * which questions an entry will ask, and in a `trial` whether it is needed at all.
    */
-  readonly mode: 'entry' | 'leader-read' | 'follower-read' | 'dry-run';
+  readonly mode: 'entry' | 'leader-read' | 'follower-read' | 'dry-run' | 'trial';
   /** The reply to a command such as INFO; undefined if the entry does not carry it. */
   answer(command: DataCommand | LocalCommand, args: Args, db: number): Reply | undefined;
+  /** The scripts that this leader is caching by entries that are not applied yet. */
+  readonly cache?:
+    | { inLog(hash: string): string | undefined; compiled(hash: string): void }
+    | undefined;
 }
 
 /** Measures commands where they run. Only this node's statistics depend on it. */

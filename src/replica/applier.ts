@@ -96,7 +96,7 @@ export class Applier {
   readonly #journal: ApplyJournal;
   readonly #onConfiguration: (configuration: Configuration, index: LogIndex) => void;
   readonly #onRound: (index: LogIndex) => void;
-  readonly #events: Pick<ReplicaEvents, 'pubsub' | 'statistics'>;
+  readonly #events: Pick<ReplicaEvents, 'pubsub' | 'statistics' | 'awaitedKeysChanged'>;
   /** Entries up to here are replayed: their pub/sub messages are not delivered again. */
   #replayUntil: LogIndex;
   /** An entry of a later term is no replay, whatever its index: it has replaced an uncommitted one. */
@@ -132,7 +132,7 @@ export class Applier {
     /** The last entry that this node had when it started. */
     readonly known: LogIndex;
     readonly knownTerm: Term;
-    readonly events: Pick<ReplicaEvents, 'pubsub' | 'statistics'>;
+    readonly events: Pick<ReplicaEvents, 'pubsub' | 'statistics' | 'awaitedKeysChanged'>;
   }) {
     this.#store = setup.store;
     this.#table = setup.table;
@@ -240,9 +240,10 @@ export class Applier {
     }
     this.#feed.applied(feed);
     this.#isSkippable = false;
-    const { outbox, clock } = this.#keyspace;
+    const { outbox, clock, interests } = this.#keyspace;
     if (clock !== before && roundOf(clock) !== roundOf(before)) this.#onRound(index);
     if (!outbox.isEmpty) this.#publish(index);
+    if (interests.ofReads?.hasChanges === true) this.#events.awaitedKeysChanged();
     proposal?.afterApply();
   }
 

@@ -1,3 +1,4 @@
+import { fail } from '../base/assert.ts';
 import { FIRST_LEVEL } from '../base/feature-level.ts';
 import type { LogIndex, Term } from '../base/ids.ts';
 import { awaitChange } from '../commands/cross-group/await-change.ts';
@@ -9,19 +10,22 @@ import type { UnblockHow } from './entry.ts';
 import type { LogStore } from './log-store.ts';
 import type { Proposals } from './proposals.ts';
 import { slotsOfWaiter } from './wait-runner.ts';
-import type { Waiter, Waiters } from './waiters.ts';
+import { type Waiter, Waiters } from './waiters.ts';
 
 /**
  * Ends blocked commands early, by log entries. The order of the log makes this correct even for a
  * command whose own entry is not applied yet.
  */
 export class BlockedCommands {
+  /** The reads that wait on this leader without an entry. The server adds, wakes and ends them. */
+  readonly reads: Waiters;
   readonly #setup: BlockedSetup;
   /** Commands of disconnected clients, with the term in which an entry was appended to end them. */
   #ended: Map<LogIndex, Term> = new Map();
 
   constructor(setup: BlockedSetup) {
     this.#setup = setup;
+    this.reads = new Waiters(setup.keyspace.interests.ofReads ?? fail('reads have interests'));
   }
 
   /**
@@ -49,7 +53,7 @@ export class BlockedCommands {
       if (new Set(slotsOfWaiter(keyspace, waiter)).size > 1) this.end(waiter.id, 'interrupted');
   }
 
-  /** What INFO reports about this node's waiting clients. `elsewhere`: those that wait in other groups. */
+  /** What INFO reports about this node's waiting clients. `elsewhere`: those without a waiter here. */
   facts(ofWholeGroup = false, elsewhere: readonly Wait[] = []): BlockedFacts {
     const { proposals, waiters } = this.#setup;
     const all = ofWholeGroup ? [...waiters.all()].map(({ id }) => id) : proposals.waiting();
@@ -58,7 +62,7 @@ export class BlockedCommands {
     const keys = new Set<string>();
     const noticing = new Set<string>();
     let withTimeout = 0;
-    for (const waiter of [...ids.map((id) => waiters.get(id)), ...elsewhere]) {
+    for (const waiter of [...ids.map((id) => waiters.get(id)), ...this.reads.all(), ...elsewhere]) {
       if (waiter === undefined) continue;
       if (waiter.deadline !== Number.POSITIVE_INFINITY) withTimeout++;
       for (const key of waiter.keys) {
@@ -67,7 +71,8 @@ export class BlockedCommands {
         if (waiter.command.blocking?.noticesDeletion === true) noticing.add(name);
       }
     }
-    return { clients: ids.length, withTimeout, keys: keys.size, noticing: noticing.size };
+    const clients = ids.length + this.reads.count;
+    return { clients, withTimeout, keys: keys.size, noticing: noticing.size };
   }
 
   /**

@@ -90,6 +90,8 @@ export interface ReplicaEvents extends RepairEvents {
   collectReads(): void;
   /** Role, leader or term changed. */
   leadershipChanged(): void;
+  /** The entry that was just applied has changed a key that a blocked read waits for. */
+  awaitedKeysChanged(): void;
   /** Runs what has waited for this progress, and sends replies. */
   turnEnded(progress: TurnProgress): void;
   /** The state is being loaded from a snapshot; nothing can be read until then. */

@@ -16,7 +16,9 @@ import type { Waiter, Waiters } from './waiters.ts';
 const UNBLOCKED = new ErrorReply(
   'UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)',
 );
-const UNBLOCKED_BY_CLIENT = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK');
+export const UNBLOCKED_BY_CLIENT: ErrorReply = new ErrorReply(
+  'UNBLOCKED client unblocked via CLIENT UNBLOCK',
+);
 
 interface ReplicaParts {
   readonly keyspace: Keyspace;
@@ -115,18 +117,8 @@ export class WaitRunner {
     const { slots } = this.#keyspace;
     if (slots !== null && rulesVersion !== undefined && slots.rulesVersion !== rulesVersion)
       this.interruptAll();
-    for (const waiter of [...this.#waiters.all()]) {
-      const db = this.#keyspace.database(waiter.db);
-      if (waiter.keys.some((key) => db.isForeign(key)) || this.#crossesSlots(waiter))
-        this.#interrupt(waiter, UNBLOCKED);
-    }
-  }
-
-  /** It began before the group was sharded. From level 3 on it goes to its node's coordinator. */
-  #crossesSlots(waiter: Waiter): boolean {
-    return (
-      this.#keyspace.level > SECOND_LEVEL && new Set(slotsOfWaiter(this.#keyspace, waiter)).size > 1
-    );
+    for (const waiter of [...this.#waiters.all()])
+      if (isCutOff(this.#keyspace, waiter)) this.#interrupt(waiter, UNBLOCKED);
   }
 
   /** No element can arrive in a locked slot, so only a command that takes nothing has reason to run. */
@@ -204,6 +196,16 @@ export class WaitRunner {
     else this.#stopwatch.leave();
     return isDone;
   }
+}
+
+/**
+ * Whether one of its keys has left the group, or it began across slots before the group was sharded. From
+ * level 3 on, such a command goes to its node's coordinator.
+ */
+export function isCutOff(keyspace: Keyspace, waiter: Waiter): boolean {
+  const db = keyspace.database(waiter.db);
+  if (waiter.keys.some((key) => db.isForeign(key))) return true;
+  return keyspace.level > SECOND_LEVEL && new Set(slotsOfWaiter(keyspace, waiter)).size > 1;
 }
 
 /** Those of its keys, and of the key that it moves an element to. */

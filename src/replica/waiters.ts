@@ -7,9 +7,9 @@ import { type Interests, interestName } from '../keyspace/interests.ts';
 import type { Origin } from './entry-header.ts';
 import type { SavedWaiter } from './snapshot/store/meta.ts';
 
-/** A command blocked on one of its keys: part of the replicated state, like the keys. */
+/** A command blocked on one of its keys. One with an entry is part of the replicated state, like the keys. */
 export interface Waiter {
-  /** Index of its entry. */
+  /** The index of its entry, or the number of a read that has none. */
   readonly id: LogIndex;
   readonly db: number;
   readonly command: DataCommand;
@@ -26,11 +26,11 @@ const SECOND = 1000;
 const NONE: readonly Waiter[] = [];
 
 /**
- * Blocked commands in the order in which they came. The same on every node, because they are added,
- * woken and timed out only while entries are applied.
+ * Blocked commands in the order in which they came. Those of the log are the same on every node, because they
+ * are added, woken and timed out only while entries are applied.
  */
 export class Waiters {
-  readonly #interests: Interests;
+  readonly interests: Interests;
   readonly #byId: Map<LogIndex, Waiter> = new Map();
   /** By database and key, each in the order of their ids. */
   readonly #byKey: Map<string, Map<LogIndex, Waiter>> = new Map();
@@ -43,7 +43,7 @@ export class Waiters {
   readonly #timed: Map<LogIndex, Waiter> = new Map();
 
   constructor(interests: Interests) {
-    this.#interests = interests;
+    this.interests = interests;
   }
 
   get count(): number {
@@ -68,7 +68,7 @@ export class Waiters {
         this.#byKey.set(name, waiters);
       }
       waiters.set(waiter.id, waiter);
-      this.#interests.add(name);
+      this.interests.add(name);
     }
     if (waiter.deadline !== Number.POSITIVE_INFINITY) this.#deadlines.push(waiter);
   }
@@ -101,7 +101,7 @@ export class Waiters {
       const waiters = this.#byKey.get(name);
       waiters?.delete(waiter.id);
       if (waiters?.size === 0) this.#byKey.delete(name);
-      this.#interests.remove(name);
+      this.interests.remove(name);
     }
   }
 

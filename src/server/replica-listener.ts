@@ -56,6 +56,11 @@ export class ReplicaListener implements ReplicaEvents {
     if (node.replica !== null) events.leadershipChanged.emit(node.replica);
   }
 
+  awaitedKeysChanged(): void {
+    const { node, events } = this.#host;
+    if (node.replica !== null) events.awaitedKeysChanged.emit(node.replica);
+  }
+
   beforeTransfer(): void {
     const { node, events } = this.#host;
     if (node.replica !== null) events.beforeTransfer.emit(node.replica);

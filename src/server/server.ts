@@ -48,6 +48,7 @@ import { ProxyLinks } from './proxy/links.ts';
 import { ProxyObservation } from './proxy/observation.ts';
 import { Exchange } from './pubsub/exchange.ts';
 import { ReplicaListener } from './replica-listener.ts';
+import { CacheWatch } from './scripts/cache-watch.ts';
 import { Clients, clientIdBase } from './session/clients.ts';
 import { Complaints } from './session/complaints.ts';
 import { Output } from './session/output.ts';
@@ -92,6 +93,7 @@ export class Server {
   readonly proxy: ProxyClient;
   readonly own: OwnCommands;
   readonly staleness: StalenessBound = new StalenessBound(this);
+  readonly scriptCache: CacheWatch = new CacheWatch();
   readonly demotion: Demotion;
   readonly admin: Admin;
   readonly reads: Reads;

@@ -9,6 +9,7 @@ import type { NodeFacts } from './dispatch/facts.ts';
 import type { FairTurns } from './dispatch/fair-turns.ts';
 import type { Reads } from './dispatch/reads.ts';
 import type { Returns } from './dispatch/returns.ts';
+import type { TrialHistory } from './dispatch/trial-history.ts';
 import type { WaitingList } from './dispatch/waiting.ts';
 import type { Shared } from './node/shared.ts';
 import type { ProxyClient } from './proxy/client.ts';
@@ -19,7 +20,7 @@ import type { Connection, ConnectionHost } from './session/connection.ts';
 import type { Output } from './session/output.ts';
 import type { PortHandler } from './session/port.ts';
 import type { Receiver } from './session/receiver.ts';
-import { REPLY_OF_WRITE } from './session/reply-state.ts';
+import { REPLY_FROM_ELSEWHERE, REPLY_OF_WRITE } from './session/reply-state.ts';
 import { type PendingReply, Session, type SessionHost, type Transport } from './session/session.ts';
 
 interface Parts extends Shared {
@@ -95,23 +96,35 @@ export class Sessions implements SessionHost, ConnectionHost, ProxyServerHost {
 
   /** A client that is gone must not take an element, so its wait ends and its unsent element is requeued. */
   sessionClosed(session: Session): void {
-    const { blockedOn, unsent } = session;
+    const { unsent } = session;
     this.clients.relayed.delete(session);
-    if (blockedOn?.state === REPLY_OF_WRITE) this.unblock(blockedOn.index, 'interrupted');
+    this.unblock(session, 'interrupted');
     if (unsent !== null) this.putBack(unsent.pending, unsent.reply);
     session.unsent = null;
     this.#host.events.sessionClosed.emit(session);
   }
 
-  /** Ends the session's blocking command: through this node's log, or at the node it was proxied to. */
+  /** Ends the session's blocking command: here, or at the node it was proxied to. */
   endBlocked(session: Session): void {
-    const { blockedOn } = session;
-    if (blockedOn?.state === REPLY_OF_WRITE) this.unblock(blockedOn.index, 'interrupted');
-    else this.#host.proxy.unblock(session, 'hung-up');
+    if (session.blockedOn?.state === REPLY_FROM_ELSEWHERE)
+      this.#host.proxy.unblock(session, 'hung-up');
+    else this.unblock(session, 'interrupted');
   }
 
-  unblock(id: LogIndex, how: UnblockHow): void {
-    this.node.replica?.blocked.end(id, how);
+  /** Ends a blocking command that waits on this leader. Returns false if none can be ended now. */
+  unblock({ blockedOn }: Session, how: UnblockHow): boolean {
+    if (blockedOn === null) return false;
+    if (blockedOn.state !== REPLY_OF_WRITE)
+      return this.#host.dispatcher.blockedReads.end(blockedOn, how);
+    return this.node.replica?.blocked.end(blockedOn.index, how) === true;
+  }
+
+  get trialHistory(): TrialHistory {
+    return this.#host.dispatcher.trials.history;
+  }
+
+  get changes(): number {
+    return this.node.replica?.keyspace.dirty ?? 0;
   }
 
   putBack(pending: PendingReply, reply: Reply): void {

@@ -97,6 +97,8 @@ function runEval(
   const { keyspace } = context;
   const mode = context.scriptNode?.mode ?? 'entry';
   const hash = form.isHash ? request.script.toLowerCase() : hashOf(request.script);
+  // A log that refuses entries cannot cache the script, so the client gets NOSCRIPT and sends it again.
+  const caches = mode === 'entry' || keyspace.trial?.isLastResort === false;
   const known = visibleScript(context, hash);
   const source = known ?? (form.isHash ? scopeOf(keyspace)?.script(hash) : request.script);
   if (source === undefined) return NO_SCRIPT;
@@ -106,7 +108,8 @@ function runEval(
   if (problem !== null) return problem;
   if (mode === 'follower-read') keepOnFollower(keyspace, hash, source);
   // For the read-only forms the leader appends entries of its own: see `cacheCommands`.
-  else if (mode === 'entry' && !form.isReadOnly) {
+  else if (mode === 'leader-read' && known === undefined) context.scriptNode?.cache?.compiled(hash);
+  else if (caches && !form.isReadOnly) {
     if (known === undefined) keepScript(keyspace, hash, source);
     else noteUse(keyspace, hash);
   }
@@ -122,7 +125,7 @@ export function visibleScript(
   const source = findScript(keyspace, hash);
   if (source !== undefined) return source;
   if (scriptNode?.mode === 'follower-read') return findOnFollower(keyspace, hash);
-  return scriptNode?.mode === 'dry-run' ? recentScript(hash) : undefined;
+  return scriptNode?.mode === 'dry-run' ? recentScript(hash) : scriptNode?.cache?.inLog(hash);
 }
 
 /** EVAL and its kin. Those that may write are entries of the log, and run on every node. */

@@ -1,5 +1,6 @@
 import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { Message } from '../../keyspace/outbox.ts';
+import { NEEDS_ENTRY } from '../../keyspace/trial/trial.ts';
 import type { ScriptHost } from '../../lua/redis-library.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
@@ -195,8 +196,9 @@ export class CommandHost implements ScriptHost, ScriptSession {
       slots: keys.filter((slot) => slot !== this.declaredSlot),
       isShared: command.kind === 'read',
     };
-    if (ledger.conflict(claim) !== undefined) throw new LockedOut('a slot is locked');
-    return null;
+    if (ledger.conflict(claim) === undefined) return null;
+    // The lock may be gone by the time that an entry is applied.
+    throw this.#mode === 'trial' ? NEEDS_ENTRY : new LockedOut('a slot is locked');
   }
 
   #denial(command: DataCommand | LocalCommand, args: Args): string | null {
@@ -216,8 +218,8 @@ export class CommandHost implements ScriptHost, ScriptSession {
       this.#chargeCall(args);
       return DRY_WRITE;
     }
-    if (command.kind === 'write') {
-      this.#deniesOom = false;
+    if (command.kind === 'write') this.#deniesOom = false;
+    if (command.kind === 'write' && this.#mode === 'entry') {
       const { checksum } = context.keyspace;
       for (let i = 1; i < args.count; i++)
         checksum.argument(args.buffer, args.start(i), args.end(i));

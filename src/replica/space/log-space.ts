@@ -85,6 +85,11 @@ export class LogSpace {
     return growthRefusal !== null && this.#setup.raft.acceptsProposals ? growthRefusal : null;
   }
 
+  /** Whether the lack of disk space keeps some writes out of the log. */
+  get isShortOfRoom(): boolean {
+    return this.growthRefusal !== null || this.verdict.leastGain !== 0;
+  }
+
   get status(): DiskState {
     if (this.isFull) return 'full';
     return this.#disk.state === 'hangs' ? 'hangs' : 'ok';

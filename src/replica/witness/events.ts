@@ -14,6 +14,7 @@ export function withoutClients(events: WitnessEvents, server: ReplicaEvents): Re
     turnBegins: ignore,
     collectReads: ignore,
     leadershipChanged: ignore,
+    awaitedKeysChanged: ignore,
     turnEnded: ignore,
     loading: ignore,
     loaded: ignore,

@@ -25,7 +25,7 @@ interface UsersChange {
 
 /** Ends the connections, logins and waits that the users no longer allow. */
 export function revokeSessions(
-  { clients, node }: Pick<Shared, 'clients' | 'node'>,
+  { clients }: Pick<Shared, 'clients'>,
   { users, keyspace, gone, keepsLogins, assumed }: UsersChange,
 ): void {
   for (const { session } of [...(keepsLogins ? clients.engaged() : clients.all())]) {
@@ -40,7 +40,7 @@ export function revokeSessions(
   for (const session of clients.relayed) {
     if (session.blockedOn === null || session.isNode) continue;
     if (mayWait(users.get(session.user) ?? NOBODY, session)) continue;
-    node.replica?.blocked.end(session.blockedOn.index, 'error');
+    session.host.unblock(session, 'error');
   }
 }
 

@@ -9,7 +9,7 @@ import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
 import { FOREIGN_COMMAND, isForeignCommand } from '../../resp/foreign.ts';
-import { type ErrorReply, isError, QUEUED, type Reply } from '../../resp/reply.ts';
+import { type ErrorReply, isError, QUEUED, type Reply, WaitReply } from '../../resp/reply.ts';
 import type { Access } from '../access/access.ts';
 import { NOT_SENT } from '../errors.ts';
 import { redirect } from '../node/redirect.ts';
@@ -18,25 +18,29 @@ import { decodeCommand } from '../observe/carried.ts';
 import type { StalenessBound } from '../policy/staleness.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
 import { ScriptAdmission } from '../scripts/admission.ts';
+import type { CacheWatch } from '../scripts/cache-watch.ts';
 import { ScriptPlanner } from '../scripts/planner.ts';
 import { ownCommand } from '../session/internal.ts';
 import type { Receiver } from '../session/receiver.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { EARLIER_COMMANDS, lastWait, type Wait } from '../session/wait.ts';
+import { BlockedReads } from './blocked-reads.ts';
 import { CatchUp } from './catch-up.ts';
 import type { NodeFacts } from './facts.ts';
 import type { FairTurns } from './fair-turns.ts';
 import { FollowerReads } from './follower-reads.ts';
-import { allGates } from './gates.ts';
+import { allGates, diskGate } from './gates.ts';
 import { needsLeader } from './interceptor.ts';
 import { LocalCommands } from './local-commands.ts';
 import { Pause } from './pause.ts';
 import type { Reads } from './reads.ts';
 import { firstKeySlot } from './redirect-slot.ts';
 import { isRepeatable } from './repeats.ts';
+import type { Route } from './route.ts';
 import { Router, type RouterHost } from './router.ts';
 import type { Task } from './task.ts';
 import { TaskMaker } from './task-maker.ts';
+import { Trials } from './trials.ts';
 import { holds, type WaitingList, waitInsteadOf } from './waiting.ts';
 import { Writes } from './writes.ts';
 
@@ -47,6 +51,7 @@ interface Parts extends Shared, RouterHost {
   readonly access: Access;
   readonly pubsub: Exchange;
   readonly staleness: StalenessBound;
+  readonly scriptCache: CacheWatch;
 }
 
 /**
@@ -55,6 +60,8 @@ interface Parts extends Shared, RouterHost {
  */
 export class Dispatcher {
   readonly pause: Pause;
+  readonly trials: Trials;
+  readonly blockedReads: BlockedReads;
   readonly #host: Parts;
   readonly #catchUp: CatchUp;
   readonly #tasks: TaskMaker;
@@ -76,6 +83,8 @@ export class Dispatcher {
     this.#planner = new ScriptPlanner(host);
     this.#admission = new ScriptAdmission(host);
     this.#writes = new Writes(host, this.#planner, this.#admission);
+    this.trials = new Trials(host, this.#tasks, this.#admission);
+    this.blockedReads = new BlockedReads(host);
   }
 
   /** Answers a client's command, at once or later. */
@@ -163,7 +172,10 @@ export class Dispatcher {
   /** Asks the router for the command's node, and does what it says. `route.ts` explains the cases. */
   #route(session: Session, task: Task): void {
     if (this.pause.isOn && this.#isPaused(session, task)) return;
-    const route = this.#router.route(session, task);
+    this.#follow(session, task, this.#router.route(session, task));
+  }
+
+  #follow(session: Session, task: Task, route: Route): void {
     switch (route.kind) {
       case 'here':
         this.#admit(session, task);
@@ -182,6 +194,8 @@ export class Dispatcher {
         this.#redirect(session, task);
         break;
       case 'bounce':
+        // It is counted when it comes again.
+        this.#host.statistics.commands--;
         session.remote?.bounce();
         break;
       case 'close':
@@ -218,13 +232,67 @@ export class Dispatcher {
       else this.#reply(session, task, obstacle.reply);
       return;
     }
+    if (!task.isRead) {
+      this.#admitWrite(replica, session, task, request);
+      return;
+    }
+    this.#appendOrRead(this.#enqueue(session, task, request), task.args, true);
+    if (session.pending > 1 && isRepeatable(replica, session, task, access))
+      session.repeatable = task.command;
+  }
+
+  #enqueue(session: Session, task: Task, request: unknown): PendingReply {
     const pending = this.#tasks.pending(session, task);
     session.replies.enqueue(pending);
     session.isServed = true;
     pending.request = request;
-    this.#appendOrRead(pending, task.args, task.isRead);
-    if (task.isRead && session.pending > 1 && isRepeatable(replica, session, task, access))
-      session.repeatable = task.command;
+    return pending;
+  }
+
+  /** A command that may write or wait is appended, unless its trial shows that it need not be. */
+  #admitWrite(replica: Replica, session: Session, task: Task, request: unknown): void {
+    const { command, args } = task;
+    const result = this.trials.attempt(replica, session, task, request);
+    if (result.kind === 'read') {
+      this.#host.reads.runEarly(session);
+      this.#answerAsRead(replica, this.#enqueue(session, task, request), args, result.reply);
+      return;
+    }
+    const obstacle =
+      result.kind === 'wait'
+        ? result
+        : (this.#diskRefusal(command) ?? this.#router.beforeAppend(session));
+    if (obstacle !== null) this.#follow(session, task, obstacle);
+    else if (result.kind === 'entry') {
+      const pending = this.#enqueue(session, task, request);
+      pending.form = result.form;
+      this.#appendOrRead(pending, args, false);
+    }
+  }
+
+  #diskRefusal(command: Task['command']): Route | null {
+    const refusal = diskGate(command, this.#host.facts);
+    if (refusal === null) return null;
+    this.#host.statistics.observer.refuse(command, false);
+    return { kind: 'refuse', reply: command.refused?.(refusal) ?? refusal };
+  }
+
+  #answerAsRead(replica: Replica, pending: PendingReply, args: Args, reply: Reply): void {
+    const { session, command } = pending;
+    assert(command.kind !== 'local', 'only a dataset command has a trial');
+    this.#keepForMove(pending, command, args);
+    pending.header = session.remote?.header ?? null;
+    session.remote?.needsNoEntry();
+    this.#host.reads.prepareEarly(pending, command, args);
+    if (reply instanceof WaitReply) this.blockedReads.block(replica, pending, reply);
+    else this.#host.reads.answerWhenConfirmed(pending, reply);
+  }
+
+  /** If this node loses the lead, such a read is proxied to the next leader. */
+  #keepForMove(pending: PendingReply, command: DataCommand, args: Args): void {
+    const { mode, transport } = pending.session;
+    const mayMove = mode.proxies === 'all' || command.keys === undefined;
+    if (mayMove && transport.kind !== 'proxy') pending.sent ??= encodeArgs(args);
   }
 
   /** A write is answered when its entry is applied, and a read when its barrier is confirmed. */
@@ -249,14 +317,10 @@ export class Dispatcher {
       this.#planner.read(replica, session, { command, request });
       pending.isRestricted = access.restricts(pending);
     }
-    // If this node loses the lead, such a read is proxied to the next leader.
-    const mayMove = session.mode.proxies === 'all' || command.keys === undefined;
-    if (mayMove && session.transport.kind !== 'proxy') pending.sent = encodeArgs(args);
+    this.#keepForMove(pending, command, args);
     reads.prepare(pending, command, args, settings.raftQuorumReads);
     if (command.twoPhase?.isProbe?.(request) === true) pending.index = replica.raft.last;
-    session.replies.addRead(pending);
-    if (session.pending === 1 && reads.isReady(pending)) session.replies.drain();
-    else reads.wait(session);
+    reads.start(pending);
   }
 
   /** Replies to a command that neither reaches the dataset nor leaves this node. */
@@ -334,7 +398,9 @@ export class Dispatcher {
 
   /** Runs a proxied read just before the write behind it is applied. Returns undefined if it cannot. */
   readHere(pending: PendingReply, body: Buffer, time: UnixMs): Reply | undefined {
-    const { command } = pending;
+    const { command, earlyReply } = pending;
+    // The write was appended after that run and is committed, so this node led then.
+    if (earlyReply !== undefined) return earlyReply;
     const { access, reads, interceptors, services } = this.#host;
     const replica = this.#replica();
     const args = decodeCommand(body);
@@ -347,7 +413,11 @@ export class Dispatcher {
     pending.time = time;
     this.#tasks.renewSlot(pending, args);
     if (services.slotReads?.isOutOfReach(replica.keyspace, pending)) return undefined;
-    return reads.run(pending);
+    // The leader has run it too, and has shown that.
+    return reads.runner.tentatively(
+      () => reads.run(pending),
+      () => false,
+    );
   }
 
   #holds(session: Session, args: Args, wait: Wait | null): boolean {

@@ -1,6 +1,8 @@
 import { type MonotonicMs, NO_NODE } from '../../base/ids.ts';
 import type { Command } from '../../commands/command.ts';
 import { storedSettings } from '../../commands/policy/settings.ts';
+import { EXEC_WRITE } from '../../commands/transactions/exec.ts';
+import { mayBeTried } from '../../commands/trial/rules.ts';
 import { EMPTY_BYTES } from '../../keyspace/state.ts';
 import type { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
@@ -179,6 +181,11 @@ export class NodeFacts implements GateFacts {
 
   isInternal(command: Command): boolean {
     return this.#server.table.isInternal(command);
+  }
+
+  mayChangeNothing(command: Command): boolean {
+    if (command.kind === 'local' || command.kind === 'container') return false;
+    return mayBeTried(command) && (command.name === EXEC_WRITE || !this.isInternal(command));
   }
 
   get access(): GateFacts['access'] {

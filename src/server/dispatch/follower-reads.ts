@@ -3,7 +3,7 @@ import { maxIndex } from '../../base/ids.ts';
 import { checksRights } from '../../commands/command.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
-import { isError } from '../../resp/reply.ts';
+import { isError, type Reply } from '../../resp/reply.ts';
 import { NO_SLOT } from '../../slots/key-slot.ts';
 import type { Access } from '../access/access.ts';
 import type { Shared } from '../node/shared.ts';
@@ -69,9 +69,13 @@ export class FollowerReads {
     } else if (isLockedSince(replica, reach, proven)) return false;
     else if (session.pending === 0 && replica.applied >= session.lastWrite) {
       statistics.observer.enterNow(session, command, args);
-      const reply = reads.runStale(command, request, session, isRestricted);
+      const run = (): Reply => reads.runStale(command, request, session, isRestricted);
+      const mayWrite = command.kind === 'write';
+      const reply = mayWrite
+        ? reads.runner.tentatively(run, (found) => !isForLeader(found))
+        : run();
       statistics.observer.leave();
-      if (command.kind === 'write' && isForLeader(reply)) return false;
+      if (mayWrite && isForLeader(reply)) return false;
       statistics.observer.large.reply(session, command, args, reply);
     } else {
       const pending = this.#tasks.pending(session, task);

@@ -1,7 +1,7 @@
 import type { Command } from '../../commands/command.ts';
 import { refuseStranger } from '../../commands/connection/auth.ts';
 import { NO_REPLICAS } from '../../commands/policy/stored.ts';
-import { forBookkeeping } from '../../replica/space/verdict.ts';
+import { DISK_LOW, forBookkeeping } from '../../replica/space/verdict.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Access } from '../access/access.ts';
@@ -31,6 +31,8 @@ export interface GateFacts {
   readonly lacksReplicas: boolean;
   readonly scriptPolicy: { refusal(canWait: boolean): ErrorReply | null };
   isInternal(command: Command): boolean;
+  /** Whether the command may turn out to need no entry, and so no disk space (`trials.ts`). */
+  mayChangeNothing(command: Command): boolean;
   /** Whether a client's command has keys, and this node knows none of them to be in its sharded group. */
   isForOtherGroups(command: Command, session: Session, args: Args): boolean;
   /** The groups share a `maxmemory` that even an empty dataset exceeds, as when a test provokes OOM. */
@@ -120,15 +122,31 @@ function checkResources(
   args?: Args,
 ): ErrorReply | null {
   if (command.kind === 'read') return null;
-  let refusal = command.flags.includes('denyoom') ? facts.growthRefusal : null;
-  if (refusal === null && command.flags.includes('write')) {
-    refusal = logRefusalOf(command, facts);
-    // An internal command is no client's write, or carries writes that are checked one by one.
-    refusal ??= facts.lacksReplicas && !facts.isInternal(command) ? NO_REPLICAS : null;
-  }
+  let refusal = shortageOf(command, facts);
+  if (refusal !== null && isOfDisk(refusal, facts) && facts.mayChangeNothing(command))
+    refusal = null;
+  // An internal command is no client's write, or carries writes that are checked one by one.
+  if (facts.lacksReplicas && command.flags.includes('write') && !facts.isInternal(command))
+    refusal ??= NO_REPLICAS;
   if (refusal === null || refusal === MEMORY_FULL || args === undefined) return refusal;
   // What this group lacks does not concern a command that only passes through its node.
   return facts.isForOtherGroups(command, session, args) && !facts.areAllGroupsFull ? null : refusal;
+}
+
+function shortageOf(command: Command, facts: GateFacts): ErrorReply | null {
+  const refusal = command.flags.includes('denyoom') ? facts.growthRefusal : null;
+  return refusal ?? (command.flags.includes('write') ? logRefusalOf(command, facts) : null);
+}
+
+function isOfDisk(refusal: ErrorReply, facts: GateFacts): boolean {
+  return refusal === DISK_LOW || refusal === facts.logRefusal;
+}
+
+/** The gate for disk space, which a command that may change nothing passes only once it needs an entry. */
+export function diskGate(command: Command, facts: GateFacts): ErrorReply | null {
+  const refusal = shortageOf(command, facts);
+  const isLate = refusal !== null && isOfDisk(refusal, facts) && facts.mayChangeNothing(command);
+  return isLate ? refusal : null;
 }
 
 /** Returns why the log does not take this command's entry, or null. */

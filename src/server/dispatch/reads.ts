@@ -11,6 +11,7 @@ import { OUTAGE_TEXTS } from '../../base/protocol-texts.ts';
 import type { DataCommand, KeySpec } from '../../commands/command.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import type { Settings } from '../../config/settings.ts';
+import { interruption } from '../../replica/outcomes/interruption.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
@@ -23,7 +24,7 @@ import type { Shared } from '../node/shared.ts';
 import { decodeCommand } from '../observe/carried.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
-import { REPLY_OF_READ } from '../session/reply-state.ts';
+import { REPLY_OF_READ, REPLY_READY } from '../session/reply-state.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { storedBy } from './copies.ts';
 import type { NodeFacts } from './facts.ts';
@@ -95,6 +96,28 @@ export class Reads {
     this.#attached = { replica, runner: new ReadRunner(replica, this.#host) };
   }
 
+  get runner(): ReadRunner {
+    return (this.#attached ?? fail('only a node with a dataset reads')).runner;
+  }
+
+  #takeBarrier(replica: Replica, pending: PendingReply, how: Settings['raftQuorumReads']): void {
+    const quorum = how !== 'no';
+    const isConfirmed =
+      pending.session.remote?.confirmsLeader === true ||
+      (how === 'lease' && replica.liveness.lease.isHeld);
+    if (isConfirmed || !quorum) {
+      const time = replica.clock.read();
+      // More keys may have expired by now than the time entry of an earlier read has deleted.
+      if (time !== this.#time) this.#timeIndex = NO_INDEX;
+      this.#time = time;
+    } else if (this.#barrier === 0) {
+      this.#barrier = replica.raft.readIndex();
+      this.#time = replica.clock.read();
+      replica.turns.requestForCore();
+    }
+    pending.barrier = quorum && !isConfirmed ? this.#barrier : 0;
+  }
+
   /** Gives a read on the leader its barrier. */
   prepare(
     pending: PendingReply,
@@ -105,20 +128,7 @@ export class Reads {
     if (this.#attached === null) return;
     const { replica } = this.#attached;
     const quorum = how !== 'no';
-    const isConfirmed =
-      pending.session.remote?.confirmsLeader === true ||
-      (how === 'lease' && replica.liveness.lease.isHeld);
-    if (isConfirmed) {
-      const time = replica.clock.read();
-      // More keys may have expired by now than the time entry of an earlier read has deleted.
-      if (time !== this.#time) this.#timeIndex = NO_INDEX;
-      this.#time = time;
-    } else if (this.#barrier === 0) {
-      this.#barrier = quorum ? replica.raft.readIndex() : -1;
-      this.#time = replica.clock.read();
-      replica.turns.requestForCore();
-    }
-    pending.barrier = quorum && !isConfirmed ? this.#barrier : 0;
+    this.#takeBarrier(replica, pending, how);
     pending.time = this.#time;
     pending.index = maxIndex(quorum ? lastVisible(replica) : NO_INDEX, pending.session.lastWrite);
     if (pending.session.tracking !== null) {
@@ -141,6 +151,46 @@ export class Reads {
     }
     if (this.#timeIndex === NO_INDEX) this.#timeIndex = replica.proposeTime();
     pending.index = maxIndex(pending.index, this.#timeIndex);
+  }
+
+  /** Gives its barrier to a command that has just run on all that is committed. */
+  prepareEarly(pending: PendingReply, command: DataCommand, args: Args): void {
+    if (this.#attached === null) return;
+    // Whoever accepts stale reads, or relies on clocks for them, has not done so for writes.
+    const how = command.kind === 'write' ? 'yes' : this.#host.settings.raftQuorumReads;
+    this.#takeBarrier(this.#attached.replica, pending, how);
+    pending.route = routeOf(command, args, pending.request);
+  }
+
+  /** Whether the session's waiting reads could all run now, but for their barriers. */
+  mayRunEarly({ pending, replies }: Session): boolean {
+    if (pending === 0 || this.#attached === null) return true;
+    const { applied, keyspace } = this.#attached.replica;
+    const { hasLocks } = keyspace.crossGroup.ledger;
+    const mayRun = ({ state, index, barrier }: PendingReply): boolean =>
+      state === REPLY_READY ||
+      (state === REPLY_OF_READ && index <= applied && Number.isFinite(barrier) && !hasLocks);
+    return replies.behindEarlyReply().every(mayRun);
+  }
+
+  /** Runs those reads, since they must not see a later state than the command behind them has. */
+  runEarly(session: Session): void {
+    if (session.pending === 0) return;
+    for (const read of session.replies.behindEarlyReply())
+      if (read.state === REPLY_OF_READ) read.earlyReply = session.host.runRead(read);
+  }
+
+  answerWhenConfirmed(pending: PendingReply, reply: Reply): void {
+    pending.earlyReply = reply;
+    this.start(pending);
+  }
+
+  /** Lets a prepared read on the leader run as soon as it may. */
+  start(pending: PendingReply): void {
+    const { session } = pending;
+    session.replies.addRead(pending);
+    if (session.pending === 1 && this.isReady(pending)) session.replies.drain();
+    else this.wait(session);
   }
 
   /** Gives a read on a follower its barrier. {@link needsTime} must just have returned false for it. */
@@ -219,8 +269,9 @@ export class Reads {
     const replica = this.#attached?.replica;
     if (replica === undefined || replica.applied < pending.index) return false;
     if (pending.session.share.isSpent || !this.isConfirmed(replica, pending)) return false;
-    const { hasLocks } = replica.keyspace.crossGroup.ledger;
-    return !hasLocks || this.#host.services.slotReads?.awaitsLock(replica, pending) !== true;
+    if (!replica.keyspace.crossGroup.ledger.hasLocks || pending.earlyReply !== undefined)
+      return true;
+    return this.#host.services.slotReads?.awaitsLock(replica, pending) !== true;
   }
 
   isConfirmed(replica: Replica, pending: PendingReply): boolean {
@@ -231,7 +282,8 @@ export class Reads {
   }
 
   run(pending: PendingReply, asView = false): Reply {
-    const { command } = pending;
+    const { command, earlyReply } = pending;
+    if (earlyReply !== undefined) return earlyReply;
     if (command.kind === 'local') return null;
     const { replica, runner } = this.#attached ?? fail('only a node with a dataset reads');
     const { keyspace } = replica;
@@ -346,7 +398,10 @@ export class Reads {
   move(replica: Replica, pending: PendingReply): void {
     const { session, sent } = pending;
     pending.isFollowerRead = false;
+    pending.earlyReply = undefined;
     if (session.transport.kind === 'proxy') session.finish(pending, NOT_RUN_HERE);
+    // The next leader would never learn that the client of a blocking read has gone.
+    else if (pending.isPatient && pending.isGone) session.finish(pending, interruption());
     else if (this.#host.clients.get(session.id)?.role === 'dismissed')
       session.replies.drop(pending);
     else if (sent !== null) this.#host.proxy.forward(pending, sent);
@@ -362,8 +417,15 @@ export class Reads {
     replica.touch();
     for (const { session } of parked) {
       this.#host.services.slotReads?.followKeys(replica, session);
-      for (const pending of session.replies.movableReads()) {
-        if (pending.barrier !== Number.POSITIVE_INFINITY) continue;
+      const reads = session.replies.movableReads();
+      // What has changed nothing, or found an element, may need an entry or a wait by now.
+      const startsOver = reads.some(
+        ({ command, isPatient }) => command.kind !== 'read' || isPatient,
+      );
+      for (const pending of reads) {
+        if (startsOver) this.move(replica, pending);
+        if (startsOver || pending.barrier !== Number.POSITIVE_INFINITY) continue;
+        pending.earlyReply = undefined;
         pending.barrier = barrier;
         pending.isFollowerRead = false;
         // The session's earlier writes are applied, or were truncated with the lost leadership.
@@ -382,7 +444,9 @@ export class Reads {
     const due = new Set(this.#parked.filter(isDue));
     this.#parked = this.#parked.filter((parked) => !due.has(parked));
     for (const { session } of due) {
-      for (const pending of session.replies.movableReads()) session.finish(pending, reply);
+      // Workers exit on an error from a blocking command, but survive a lost connection.
+      for (const pending of session.replies.movableReads())
+        session.finish(pending, pending.isPatient ? interruption() : reply);
       this.#goOn(session);
     }
   }
@@ -397,7 +461,7 @@ function isUnknown(spec: KeySpec): boolean {
  * The last entry whose effect a client may have seen. Another member may have applied all that is
  * committed, and so may one that has just been removed. A lone server has shown only what it has applied.
  */
-function lastVisible({ raft, applied, keyspace }: Replica): LogIndex {
+export function lastVisible({ raft, applied, keyspace }: Replica): LogIndex {
   if (applied >= raft.commit) return raft.commit;
   const isLone = raft.configuration.members.length === 1 && keyspace.slots === null;
   const isSettled = raft.configurationIndex <= applied && raft.termAt(applied) === raft.term;

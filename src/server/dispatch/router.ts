@@ -25,6 +25,7 @@ const TRANSFER_ELECTIONS = 2;
 const HERE: Route = { kind: 'here' };
 const FOLLOWER_READ: Route = { kind: 'follower-read' };
 const REDIRECT: Route = { kind: 'redirect' };
+const BOUNCE: Route = { kind: 'bounce' };
 const CLOSE: Route = { kind: 'close' };
 
 export interface RouterHost extends FollowerParts, Pick<Shared, 'node' | 'services'> {
@@ -65,19 +66,26 @@ export class Router {
   }
 
   #onLeader(replica: Replica, session: Session, { command, args, isRead, waits }: Task): Route {
-    const { facts, backpressure, reads } = this.#host;
+    const { reads } = this.#host;
     // A former leader may still refuse commands of this session, which then must run here first.
     if (session.proxied?.isIdle === false) return EARLIER_COMMANDS;
     // The proxy ends a blocking pop whose timeout has passed in an outage, as it does on a follower.
     // For another node's client `heldFor` is 0, because that node keeps the time.
     if (waits && session.hidesOutages && overduePop(command, args, session.heldFor) !== null)
       return this.#proxyInOrder(session);
-    if (!isRead && this.#fairTurns.holdsWrite(session)) return EARLIER_COMMANDS;
-    if (!isRead) return backpressure.isOn && facts.logRefusal === null ? backpressure.wait : HERE;
+    if (!isRead) return this.#fairTurns.holdsWrite(session) ? EARLIER_COMMANDS : HERE;
     if (replica.raft.acceptsProposals || replica.space.isStuck) return HERE;
     // A leader that is handing over cannot append the entry that expires a key for this read.
     const needsEntry = command.kind !== 'local' && reads.needsTime(command, args, session.db);
     return needsEntry ? this.#afterTransfer(session) : HERE;
+  }
+
+  /** On the leader: returns what keeps a command that needs an entry from being appended now, or null. */
+  beforeAppend({ remote }: Session): Route | null {
+    const { facts, backpressure } = this.#host;
+    // If the earlier reply were lost, no log could tell it, and this entry would forbid a second try.
+    if (remote?.mayAppend === false) return BOUNCE;
+    return backpressure.isOn && facts.logRefusal === null ? backpressure.wait : null;
   }
 
   #onFollower(replica: Replica, session: Session, task: Task, command: DataCommand): Route {

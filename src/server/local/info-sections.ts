@@ -4,6 +4,7 @@ import type { Wait } from '../../replica/blocked-commands.ts';
 import type { DatabaseStatus } from '../../status/types.ts';
 import type { Reads } from '../dispatch/reads.ts';
 import { decodeCommand } from '../observe/carried.ts';
+import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import {
   clientsStatus,
   counters,
@@ -61,11 +62,14 @@ export function server(source: InfoSource): Fields {
   ];
 }
 
-function waitsInOtherGroups({ clients, services }: InfoSource): Wait[] {
+/** The waits of this node's clients that its log does not have: those in other groups, and proxied reads. */
+function waitsElsewhere({ clients, services }: InfoSource): Wait[] {
   const view = services.sharding?.store.view;
   return [...clients.engaged()].flatMap(({ session: { blockedOn } }) => {
-    if (blockedOn?.sent == null || view?.serves(blockedOn.slot) !== false) return [];
-    const { command, db, sent, arrivedAt } = blockedOn;
+    if (blockedOn?.sent == null) return [];
+    const { command, db, sent, arrivedAt, slot, state } = blockedOn;
+    const isProxiedRead = command.kind === 'read' && state === REPLY_FROM_ELSEWHERE;
+    if (view?.serves(slot) !== false && !isProxiedRead) return [];
     if (command.kind === 'local' || command.blocking === undefined) return [];
     const request = command.parse(decodeCommand(sent));
     const deadline = arrivedAt + (command.blocking.timeout(request) || Number.POSITIVE_INFINITY);
@@ -77,7 +81,7 @@ export function clients(source: InfoSource, ofWholeGroup = false): Fields {
   const status = clientsStatus(source);
   const blocked = source.node.replica?.blocked.facts(
     ofWholeGroup,
-    ofWholeGroup ? waitsInOtherGroups(source) : [],
+    ofWholeGroup ? waitsElsewhere(source) : [],
   );
   let watching = 0;
   const watched = new Set<string>();

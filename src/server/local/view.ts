@@ -257,13 +257,12 @@ export class LocalView implements LocalNode {
   }
 
   unblockClient(id: number, how: 'timeout' | 'error'): boolean {
-    const { clients, node } = this.#server;
-    const session = clients.find(id)?.session;
+    const session = this.#server.clients.find(id)?.session;
     const blocked = session?.blockedOn ?? null;
     if (session === undefined || blocked === null) return false;
     if (this.copies.end(session, how)) return true;
     if (blocked.state === REPLY_FROM_ELSEWHERE) return this.#server.proxy.unblock(session, how);
-    return node.replica?.blocked.end(blocked.index, how) === true;
+    return session.host.unblock(session, how);
   }
 
   configGet(session: Session, patterns: readonly string[]): Parameters {

@@ -28,6 +28,8 @@ export class ServerEvents {
   readonly turnEnded: Hook<Replica> = new Hook();
   /** In place of `turnEnded`, after a turn that has only confirmed reads. */
   readonly readsConfirmed: Hook = new Hook();
+  /** The entry that was just applied has changed a key that a blocked read waits for. */
+  readonly awaitedKeysChanged: Hook<Replica> = new Hook();
   /** Role, leader or term have changed. */
   readonly leadershipChanged: Hook<Replica> = new Hook();
   readonly transferFailed: Hook = new Hook();

@@ -27,6 +27,7 @@ import { MemberLink, type MemberLinkHost } from './member-link.ts';
 import type { ProxyObservation } from './observation.ts';
 import { OverduePops } from './overdue-pops.ts';
 import {
+  ANSWERED_AS_READ,
   ANSWERED_LATE,
   HANDED_BACK,
   NOT_LEADING,
@@ -347,7 +348,8 @@ export class ProxyClient implements LinkEvents {
       command.pending.hasWaited = status === ANSWERED_LATE;
       this.#observation.answered(command);
       if (body.length === 0) this.stats.failedResponses++;
-      this.#answer(link, command, body.length === 0 ? BAD_REPLY : new EncodedReply(body));
+      const reply = body.length === 0 ? BAD_REPLY : new EncodedReply(body);
+      this.#answer(link, command, reply, status !== ANSWERED_AS_READ);
     }
     this.advance(queue);
   }
@@ -398,7 +400,7 @@ export class ProxyClient implements LinkEvents {
     }
   }
 
-  #answer(link: Link, command: ProxiedCommand, reply: Reply): void {
+  #answer(link: Link, command: ProxiedCommand, reply: Reply, mayHaveEntry = true): void {
     const { pending } = command;
     const position = pending.isPatient ? interruptedAt(reply) : null;
     if (position !== null) {
@@ -410,7 +412,8 @@ export class ProxyClient implements LinkEvents {
     }
     const hasFailed = reply instanceof EncodedReply && reply.bytes[0] === MINUS;
     if (hasFailed) pending.session.host.countError(decoded(reply));
-    if (!(command.isWrite && link.isToOwnGroup)) this.#observation.count(command, hasFailed);
+    const isAppliedHere = mayHaveEntry && command.isWrite && link.isToOwnGroup;
+    if (!isAppliedHere) this.#observation.count(command, hasFailed);
     this.#deliver(command, reply);
   }
 
@@ -418,6 +421,7 @@ export class ProxyClient implements LinkEvents {
   #retry(command: ProxiedCommand): void {
     const { pending, unblocked } = command;
     pending.hasWaited = false;
+    pending.earlyReply = undefined;
     if (unblocked !== null) pending.session.finish(pending, unblockedReply(pending, unblocked));
     // The next leader would never learn that its client has gone.
     else if (pending.isGone) this.#refuse(command, NOT_SENT);

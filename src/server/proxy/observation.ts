@@ -76,11 +76,9 @@ export class ProxyObservation {
   /** On the standalone port, proxied commands count in the statistics, unless this node applies them. */
   count({ pending, sentAt }: ProxiedCommand, hasFailed: boolean): void {
     if (!pending.session.mode.isStandalone) return;
-    this.#host.statistics.observer.ranElsewhere(
-      pending.command,
-      this.#host.now() - sentAt,
-      hasFailed,
-    );
+    // As in Redis, the time for which a command was blocked is not part of its duration.
+    const took = pending.isPatient ? 0 : this.#host.now() - sentAt;
+    this.#host.statistics.observer.ranElsewhere(pending.command, took, hasFailed);
   }
 
   received(frame: Frame): void {

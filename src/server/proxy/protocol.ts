@@ -81,6 +81,8 @@ export function unpackCommandHead(bytes: Buffer): ProxyCommandHead | null {
 export const ANSWERED = 0;
 /** The same, but it had to wait for what it took. */
 export const ANSWERED_LATE = 3;
+/** The same, but it has changed nothing and has no entry. Only members get this, from feature level 5 on. */
+export const ANSWERED_AS_READ = 5;
 /** It was not run, and never will be: this node does not lead the term it was sent for. */
 export const NOT_LEADING = 1;
 /** It was not run, and never will be: it arrived late, or behind another one that was refused. */
@@ -97,6 +99,7 @@ export interface ProxyReplyHead {
   readonly status:
     | typeof ANSWERED
     | typeof ANSWERED_LATE
+    | typeof ANSWERED_AS_READ
     | typeof NOT_LEADING
     | typeof NOT_RUN
     | typeof HANDED_BACK;
@@ -111,6 +114,7 @@ export function unpackReplyHead(bytes: Buffer): ProxyReplyHead | null {
   switch (status) {
     case ANSWERED:
     case ANSWERED_LATE:
+    case ANSWERED_AS_READ:
     case NOT_LEADING:
     case NOT_RUN:
     case HANDED_BACK:

@@ -26,6 +26,7 @@ import type { Session, Transport } from '../session/session.ts';
 import { packEvent } from './events.ts';
 import {
   ANSWERED,
+  ANSWERED_AS_READ,
   ANSWERED_LATE,
   HANDED_BACK,
   NOT_LEADING,
@@ -38,7 +39,7 @@ export interface ProxyServerHost extends Pick<Shared, 'node' | 'statistics' | 'n
   newSession(transport: Transport): Session;
   sessionClosed(session: Session): void;
   dispatch(session: Session, args: Args): void;
-  unblock(id: LogIndex, how: UnblockHow): void;
+  unblock(session: Session, how: UnblockHow): void;
   endBlocked(session: Session): void;
   /** Whether this node leads that term, to its own knowledge. */
   leads(term: Term): boolean;
@@ -119,6 +120,9 @@ export class ProxiedClient implements Transport, RemoteClient {
   #receivedAt = 0;
   /** A command of this attempt was refused, so all later ones are. */
   #refusedAttempt = 0;
+  /** The latest attempt in which a write has had no entry, and those of such requests that are unanswered. */
+  #attemptWithoutEntry = 0;
+  readonly #withoutEntry: Set<number> = new Set();
 
   constructor(host: ProxyServerHost, link: ProxyLink, id: number) {
     this.#id = id;
@@ -269,6 +273,16 @@ export class ProxiedClient implements Transport, RemoteClient {
     return host.leads(this.#term) && host.node.replica?.roster.isGone(this.#link.from) !== true;
   }
 
+  needsNoEntry(): void {
+    this.#attemptWithoutEntry = this.#attempt;
+    // A node of another group counts all its proxied commands itself.
+    if (!this.isOfAnyGroup) this.#withoutEntry.add(this.#requests.at(-1) ?? 0);
+  }
+
+  get mayAppend(): boolean {
+    return this.#attempt !== this.#attemptWithoutEntry;
+  }
+
   bounce(): void {
     this.#refuseDispatched(NOT_RUN);
   }
@@ -339,9 +353,8 @@ export class ProxiedClient implements Transport, RemoteClient {
       this.#arrivals.shift();
       if (this.#invalidations.length > 0) this.#sendInvalidations(start);
       // NOT_RUN_HERE has no bytes.
-      const answered = this.hasWaited ? ANSWERED_LATE : ANSWERED;
+      const answered = this.#takeStatus(request);
       const status = end === start ? NOT_LEADING : answered;
-      this.hasWaited = false;
       if (end === start) this.#refusedAttempt = this.#attempt;
       writer.head(FRAME_PROXY_REPLY, [request, status, this.#host.applied], end - start);
       writer.addPart(out.buffer, start, end);
@@ -358,6 +371,13 @@ export class ProxiedClient implements Transport, RemoteClient {
     if (length > MAX_UNREAD_REPLY_BYTES) session.replies.drain();
     session.share.flushed();
     this.proceed();
+  }
+
+  #takeStatus(request: number): ProxyReplyHead['status'] {
+    const { hasWaited } = this;
+    this.hasWaited = false;
+    if (this.#withoutEntry.size > 0 && this.#withoutEntry.delete(request)) return ANSWERED_AS_READ;
+    return hasWaited ? ANSWERED_LATE : ANSWERED;
   }
 
   #sendInvalidations(upTo: number): void {

@@ -220,7 +220,7 @@ export class ProxyServer implements ProxyLink {
     if (why === 'hung-up') {
       session.hasHungUp = true;
       this.#host.endBlocked(session);
-    } else if (why !== undefined) this.#host.unblock(session.blockedOn.index, why);
+    } else if (why !== undefined) this.#host.unblock(session, why);
   }
 
   drained(): void {

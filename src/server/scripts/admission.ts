@@ -44,11 +44,20 @@ export class ScriptAdmission {
     return isRefused ? (command.refused?.(error) ?? error) : null;
   }
 
+  /** A script that changes nothing needs no disk space, but Redis's other refusals hold for it too. */
+  refusesTrial(keyspace: Keyspace, whole: Invocation): boolean {
+    const { lacksReplicas, growthRefusal } = this.#host.facts;
+    if (lacksReplicas && needsReplicas(keyspace, whole)) return true;
+    return growthRefusal !== null && growthRefusal !== DISK_LOW && deniesOom(keyspace, whole);
+  }
+
   /** In MULTI a script that declares writes is refused at once, like any command that needs memory. */
   cannotQueue(command: DataCommand | LocalCommand, args: Args): ErrorReply | null {
     if (command.kind !== 'write' || command.runsOthers !== true) return null;
     const { node, facts } = this.#host;
-    if (node.replica?.isLeader !== true || facts.growthRefusal === null) return null;
+    const { growthRefusal } = facts;
+    if (node.replica?.isLeader !== true || growthRefusal === null || growthRefusal === DISK_LOW)
+      return null;
     const request = command.parse(args);
     return isError(request) ? null : this.refusal(node.replica.keyspace, { command, request });
   }

@@ -4,12 +4,19 @@ import { hasScript, isEvictable, MAX_RUN_SCRIPTS } from '../../commands/scriptin
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 
+interface Kept {
+  readonly index: LogIndex;
+  readonly source: string;
+  /** Its EVAL_RO has run, so later reads must find it. */
+  isCompiled: boolean;
+}
+
 /** Appends what read-only scripts, which have no entries, do to the replicated script cache. */
 export class CacheWatch {
   /** Hashes that reads have used since a script was last added, oldest first. */
   readonly #used: Set<string> = new Set();
-  /** The entry that last cached a script in this term, by hash. */
-  readonly #kept: Map<string, LogIndex> = new Map();
+  /** The scripts that entries of this term cache, by hash, in the order of those entries. */
+  readonly #kept: Map<string, Kept> = new Map();
   #flushedAt: LogIndex = NO_INDEX;
   #term: Term = NO_TERM;
 
@@ -17,7 +24,6 @@ export class CacheWatch {
   flushes(replica: Replica): void {
     this.#follow(replica);
     this.#flushedAt = nextIndex(replica.raft.last);
-    this.#kept.clear();
   }
 
   /** A read uses a script. That matters only once another one is added. */
@@ -34,25 +40,41 @@ export class CacheWatch {
     this.#used.clear();
   }
 
-  /** Has the script of an EVAL_RO cached. Returns the entry that does it, if one is needed. */
-  keep(replica: Replica, hash: string, source: string): LogIndex {
+  /** Has the script of an EVAL_RO cached. That read does not wait for the entry: it brings its own source. */
+  keep(replica: Replica, hash: string, source: string): void {
     this.#follow(replica);
+    if ((this.#kept.get(hash)?.index ?? NO_INDEX) > this.#flushedAt) return;
     if (replica.applied >= this.#flushedAt && hasScript(replica.keyspace, hash)) {
       this.used(replica, hash);
-      return NO_INDEX;
+      return;
     }
-    const earlier = this.#kept.get(hash) ?? NO_INDEX;
-    if (earlier > replica.applied) return earlier;
+    // Without a majority, nothing is applied. The client then gets NOSCRIPT, and sends the source again.
+    if (this.#kept.size >= MAX_RUN_SCRIPTS) return;
     this.adds(replica, hash);
     const index = replica.appender.own(Args.of([KEEP_SCRIPT, source]));
     replica.turns.request();
-    if (this.#kept.size >= MAX_RUN_SCRIPTS) this.#kept.clear();
-    this.#kept.set(hash, index);
-    return index;
+    this.#kept.delete(hash);
+    this.#kept.set(hash, { index, source, isCompiled: false });
   }
 
-  /** Entries of an earlier term are applied or lost. */
-  #follow({ raft }: Replica): void {
+  compiled(hash: string): void {
+    const kept = this.#kept.get(hash);
+    if (kept !== undefined) kept.isCompiled = true;
+  }
+
+  /** Returns the source of a script whose entry is not applied yet, so that reads find it meanwhile. */
+  inLog(replica: Replica, hash: string): string | undefined {
+    this.#follow(replica);
+    const kept = this.#kept.get(hash);
+    return kept?.isCompiled === true ? kept.source : undefined;
+  }
+
+  /** Forgets the entries that are applied. Those of an earlier term are applied or lost. */
+  #follow({ raft, applied }: Replica): void {
+    for (const [hash, { index }] of this.#kept) {
+      if (index > applied) break;
+      this.#kept.delete(hash);
+    }
     if (raft.term === this.#term) return;
     this.#term = raft.term;
     this.#flushedAt = NO_INDEX;

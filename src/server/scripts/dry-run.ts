@@ -72,13 +72,14 @@ export class DryRun implements ScriptNode {
   /** Runs a script without its writes, and answers what it asks. */
   run({ command, request }: Invocation, db: number): void {
     const { keyspace } = this.#context;
-    const { narrator } = keyspace;
-    // Its misses would be notified twice.
+    const { narrator, hits, misses } = keyspace;
+    // Its lookups would be notified and counted twice.
     keyspace.narrator = null;
     this.#attempt(command.name, () =>
       command.run({ ...this.#context, db: keyspace.database(db) }, request),
     );
     keyspace.narrator = narrator;
+    keyspace.resetLookups(hits, misses);
   }
 
   /** Answers a call that is spelled out in a script. */

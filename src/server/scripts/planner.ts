@@ -19,7 +19,7 @@ import { type ErrorReply, isError } from '../../resp/reply.ts';
 import type { ScriptPolicy } from '../policy/script-policy.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
 import type { Session } from '../session/session.ts';
-import { CacheWatch } from './cache-watch.ts';
+import type { CacheWatch } from './cache-watch.ts';
 import { DryRun, type DryRunHost } from './dry-run.ts';
 import { SubscriberWatch } from './subscriber-watch.ts';
 
@@ -30,6 +30,7 @@ const MAX_SOURCE_CHARS: number = 16 * 1024 * 1024;
 interface Parts extends DryRunHost {
   readonly facts: { readonly logRefusal: ErrorReply | null; readonly scriptPolicy: ScriptPolicy };
   readonly pubsub: Pick<Exchange, 'inCluster'>;
+  readonly scriptCache: CacheWatch;
 }
 
 /** A command as it goes into the log. */
@@ -55,7 +56,7 @@ export function isPlanned(command: DataCommand): boolean {
  */
 export class ScriptPlanner {
   readonly #host: Parts;
-  readonly #cache = new CacheWatch();
+  readonly #cache: CacheWatch;
   #subscribers: SubscriberWatch | null = null;
   readonly #needs: Map<string, Needs> = new Map();
   #sourceChars = 0;
@@ -65,6 +66,7 @@ export class ScriptPlanner {
 
   constructor(host: Parts) {
     this.#host = host;
+    this.#cache = host.scriptCache;
   }
 
   /** For a transaction or scripting command: appends what must come first, and returns its entry. */
@@ -93,18 +95,15 @@ export class ScriptPlanner {
     session.lastWrite = maxIndex(session.lastWrite, this.#host.facts.scriptPolicy.publish(replica));
     for (const part of partsOf(whole)) {
       const program = programOf(keyspace, part);
-      if (program === undefined) continue;
-      session.lastWrite = maxIndex(session.lastWrite, this.#noteUse(replica, part, program));
+      if (program !== undefined) this.#noteUse(replica, part, program);
     }
   }
 
-  /** Returns the entry that caches the script, if one is appended for that. */
-  #noteUse(replica: Replica, { command }: Invocation, { hash, source }: Program): LogIndex {
-    if (hash === null) return NO_INDEX;
-    if (command.name === 'eval_ro') return this.#cache.keep(replica, hash, source);
-    if (command.name === 'evalsha_ro') this.#cache.used(replica, hash);
+  #noteUse(replica: Replica, { command }: Invocation, { hash, source }: Program): void {
+    if (hash === null) return;
+    if (command.name === 'eval_ro') this.#cache.keep(replica, hash, source);
+    else if (command.name === 'evalsha_ro') this.#cache.used(replica, hash);
     else if (command.name === 'eval') this.#cache.adds(replica, hash);
-    return NO_INDEX;
   }
 
   #plan(plan: Plan, part: Invocation): void {

@@ -53,6 +53,10 @@ export interface RemoteClient {
   idOn(link: object): number;
   /** Its node's link is closed, and that node has not opened another: it may be dead. */
   readonly isAbandoned: boolean;
+  /** The write that is being dispatched is answered without an entry. */
+  needsNoEntry(): void;
+  /** False while its node may still await the reply of such a write. */
+  readonly mayAppend: boolean;
   /** Refuses the command that is being dispatched, and those behind it: its node sends them again. */
   bounce(): void;
   /** The same for a command that has waited here in vain. Its node decides how much longer it may wait. */

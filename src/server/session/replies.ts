@@ -24,6 +24,7 @@ interface Queued {
   readonly protocol: 2 | 3;
   readonly silent: boolean;
   readonly pushed: number;
+  readonly earlyReply: Reply | undefined;
   readonly receiver: Receiver | null;
   received(reply: Reply): Reply;
 }
@@ -145,6 +146,11 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
     return this.hasWaitingRead && this.#queue.lastReadsExceed(limit, costOf);
   }
 
+  /** The commands behind the last one that has run early, in order. */
+  behindEarlyReply(): Pending[] {
+    return this.#queue.tailAfter(({ earlyReply }) => earlyReply !== undefined);
+  }
+
   waitingReads(): Pending[] {
     return this.#queue.reads();
   }
@@ -175,8 +181,9 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
 
   /** No command that is still unanswered has run, so a push may pass them all. */
   get mayPushEarly(): boolean {
-    const state = this.#queue.first?.state;
-    return state === undefined || state === REPLY_OF_READ || state === REPLY_OF_WRITE;
+    const { first } = this.#queue;
+    if (first?.state === REPLY_OF_READ) return first.earlyReply === undefined;
+    return first === undefined || first.state === REPLY_OF_WRITE;
   }
 
   grants(bytes: number): boolean {

@@ -63,6 +63,14 @@ export class ReplyQueue<T extends Queued> {
     return cost > limit;
   }
 
+  /** The commands behind the last one for which `isLast` holds, or all if there is none. */
+  tailAfter(isLast: (command: T) => boolean): T[] {
+    const tail: T[] = [];
+    for (let i = this.length - 1; i >= 0 && !isLast(this.#queue.at(i)); i--)
+      tail.push(this.#queue.at(i));
+    return tail.reverse();
+  }
+
   reads(): T[] {
     return this.#queue.toArray().filter(isRead);
   }

@@ -8,3 +8,6 @@ export const REPLY_READY = 3;
 
 /** What it begins as if it is no reply: ready, and never silenced. */
 export const PUSHED = 4;
+
+/** A blocking read waits on this leader, without an entry. */
+export const REPLY_OF_BLOCKED_READ = 5;

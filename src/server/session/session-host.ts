@@ -21,6 +21,8 @@ export interface HostOf<Session, PendingReply> {
   countError(reply: Reply): void;
   /** Undoes a command that took an element for a client that can no longer get it. */
   putBack(pending: PendingReply, reply: Reply): void;
+  /** Ends the session's blocking command, if that waits on this leader. Returns whether it will end. */
+  unblock(session: Session, how: 'timeout' | 'error' | 'interrupted'): boolean;
   complain(text: string): void;
   later(callback: () => void): void;
   /** Added to the id of a session to make it unique in the cluster. */
@@ -35,6 +37,12 @@ export interface HostOf<Session, PendingReply> {
   readonly access: { acknowledge(pending: PendingReply, reply: Reply): void };
   readonly services: {
     readonly slots?: { takesReply(pending: PendingReply, reply: Reply): boolean };
+  };
+  /** The number of changes to the dataset, by which the history learns whether an entry has made one. */
+  readonly changes: number;
+  readonly trialHistory: {
+    applying(changes: number): void;
+    applied(form: number, changes: number): void;
   };
   /** No password is required. */
   readonly isOpen: boolean;

@@ -329,6 +329,13 @@ export class PendingReply implements Proposal {
   barrier = 0;
   /** The log's time when the read arrived. It decides which keys have expired. */
   time: UnixMs = asUnixMs(0);
+  /**
+   * The reply of a read that has already run, and only waits for its barrier. A write that has changed
+   * nothing is such a read.
+   */
+  earlyReply: Reply | undefined = undefined;
+  /** The form of a write that was expected to change something (`dispatch/trial-history.ts`), or -1. */
+  form = -1;
   /** The read's first key or that key's slot, in case it is answered with MOVED. It is 0 without keys. */
   route: string | number = 0;
   /**
@@ -391,10 +398,13 @@ export class PendingReply implements Proposal {
   beforeApply(): void {
     this.session.replies.runReadsBefore(this);
     this.session.replies.isApplying = true;
+    if (this.form >= 0) this.session.host.trialHistory.applying(this.session.host.changes);
   }
 
   afterApply(): void {
     this.session.replies.isApplying = false;
+    if (this.form >= 0)
+      this.session.host.trialHistory.applied(this.form, this.session.host.changes);
     if (this.session.replies.hasWaitingRead) this.session.replies.drain();
   }
 

@@ -33,6 +33,7 @@ function started(method: 'readStale' | 'readConfirmed', changes = {}) {
     prepareStale: step('prepared as stale'),
     prepareOnFollower: step('given a barrier'),
     wait: () => said.push('waits'),
+    runner: { tentatively: (run) => run() },
     runStale: (_command, _request, _session, isRestricted) => {
       read.isRestricted = isRestricted;
       return given.reply;

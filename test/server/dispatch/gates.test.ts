@@ -2,10 +2,10 @@ import t from 'tap';
 import type { Command } from '../../../src/commands/command.ts';
 import { OOM } from '../../../src/commands/errors.ts';
 import { wholeTable } from '../../../src/commands/whole-table.ts';
-import { LOG_FULL } from '../../../src/replica/space/verdict.ts';
+import { DISK_LOW, LOG_FULL } from '../../../src/replica/space/verdict.ts';
 import { Args } from '../../../src/resp/args.ts';
 import type { ErrorReply } from '../../../src/resp/reply.ts';
-import { allGates, type GateFacts } from '../../../src/server/dispatch/gates.ts';
+import { allGates, diskGate, type GateFacts } from '../../../src/server/dispatch/gates.ts';
 import { Session } from '../../../src/server/session/session.ts';
 import { FAKE_PORT } from '../session/fake-port.ts';
 
@@ -16,6 +16,7 @@ const FINE: GateFacts = {
   logRefusal: null,
   lacksReplicas: false,
   isInternal: () => false,
+  mayChangeNothing: () => false,
   isForOtherGroups: () => false,
   scriptPolicy: { refusal: () => null },
   access: { refuse: () => null },
@@ -69,6 +70,19 @@ t.test('without space for the log, commands that write are refused, and no other
     t.equal(refusal(command, facts), expected, command.name);
   }
   t.match(LOG_FULL.text, /^MISCONF The Raft log cannot be written: No space left on device\. /);
+});
+
+t.test('a command that may change nothing meets the gate for disk space last', async (t) => {
+  const gates = (changes, name = 'set') => {
+    const facts = { ...FINE, mayChangeNothing: ({ group }) => group === 'string', ...changes };
+    return [refusal(named(name), facts), diskGate(named(name), facts)];
+  };
+  t.strictSame(gates({ logRefusal: LOG_FULL }), [null, LOG_FULL]);
+  t.strictSame(gates({ growthRefusal: DISK_LOW }), [null, DISK_LOW]);
+  t.strictSame(gates({ growthRefusal: DISK_LOW }, 'getdel'), [null, null]);
+  t.strictSame(gates({ logRefusal: LOG_FULL }, 'flushdb'), [LOG_FULL, null]);
+  t.strictSame(gates({ growthRefusal: OOM }), [OOM, null], 'memory is checked first, as in Redis');
+  t.match(gates({ logRefusal: LOG_FULL, lacksReplicas: true })[0].text, /^NOREPLICAS/);
 });
 
 t.test(

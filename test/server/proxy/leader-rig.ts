@@ -79,7 +79,7 @@ export class LeaderRig {
       countError: nothing,
       replied: nothing,
       sessionClosed: ({ id }) => this.told.push(`${id} closed`),
-      unblock: (index, how) => this.told.push(`${index} unblocked: ${how}`),
+      unblock: ({ blockedOn }, how) => this.told.push(`${blockedOn.index} unblocked: ${how}`),
       endBlocked: ({ id }) => this.told.push(`${id} stops waiting`),
       putBack: (_, reply) => this.told.push(`${reply} put back`),
     };

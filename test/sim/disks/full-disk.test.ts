@@ -71,17 +71,15 @@ t.test('a transaction that was queued before is refused as a whole', async (t) =
   send('MULTI');
   send('SET', 'a', '1');
   send('EXEC');
-  send('XREAD', 'BLOCK', '10', 'STREAMS', 's', '0');
   send('BLPOP', 'l', '1');
   send('RAFT', 'SET', 'a', '3');
   send('GET', 'a');
   cluster.until('all are answered', () => client.outstanding === 0, 500);
   t.match(replies.slice(3), [
-    MISCONF,
+    /^EXECABORT .* MISCONF/,
     'OK',
-    MISCONF,
-    /^EXECABORT/,
-    MISCONF,
+    'QUEUED',
+    /^EXECABORT .* MISCONF/,
     MISCONF,
     MISCONF,
     'null',

@@ -1,0 +1,155 @@
+import { FIFTH_LEVEL } from '../../base/feature-level.ts';
+import { asUnixMs, maxIndex, NO_INDEX } from '../../base/ids.ts';
+import type { DataCommand } from '../../commands/command.ts';
+import { onlyReads } from '../../commands/scripting/calls.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { isError, type Reply, WaitReply } from '../../resp/reply.ts';
+import type { Access } from '../access/access.ts';
+import type { Shared } from '../node/shared.ts';
+import type { ScriptAdmission } from '../scripts/admission.ts';
+import type { Session } from '../session/session.ts';
+import { EARLIER_COMMANDS, lastWait, type Wait } from '../session/wait.ts';
+import type { ElectionHold } from './election-hold.ts';
+import type { NodeFacts } from './facts.ts';
+import { lastVisible, type Reads } from './reads.ts';
+import type { Task } from './task.ts';
+import type { TaskMaker } from './task-maker.ts';
+import { formOf, NO_FORM, TrialHistory } from './trial-history.ts';
+
+interface Parts extends Pick<Shared, 'statistics' | 'now'> {
+  readonly facts: NodeFacts;
+  readonly reads: Reads;
+  readonly access: Access;
+  readonly held: ElectionHold;
+}
+
+/** The command needs an entry. `form` is set if the history wants to hear whether that changes anything. */
+interface NeedsEntry {
+  readonly kind: 'entry';
+  readonly form: number;
+}
+
+/** The command has changed nothing. A `WaitReply` means that a blocking read has found nothing yet. */
+interface Unchanged {
+  readonly kind: 'read';
+  readonly reply: Reply;
+}
+
+export type TrialResult = NeedsEntry | Unchanged | Wait;
+
+const ENTRY: NeedsEntry = { kind: 'entry', form: NO_FORM };
+
+/** Runs a command on the leader's dataset up to its first change. SPEC.md says why that is safe. */
+export class Trials {
+  readonly history: TrialHistory = new TrialHistory();
+  readonly #host: Parts;
+  readonly #tasks: TaskMaker;
+  readonly #admission: ScriptAdmission;
+
+  constructor(host: Parts, tasks: TaskMaker, admission: ScriptAdmission) {
+    this.#host = host;
+    this.#tasks = tasks;
+    this.#admission = admission;
+  }
+
+  /** For a command that would otherwise be appended now. */
+  attempt(replica: Replica, session: Session, task: Task, request: unknown): TrialResult {
+    const { command, args } = task;
+    // Behind its client's own entry, it must see that. It loses nothing by sharing that entry's commit.
+    if (session.lastWrite > replica.applied || command.kind === 'local') return ENTRY;
+    const { logRefusal } = this.#host.facts;
+    const isLastResort = logRefusal !== null || replica.space.isShortOfRoom;
+    const form = formOf(command, args);
+    if (command.kind === 'write' && !isLastResort) {
+      // A pop either takes an element or joins the queue of those that wait.
+      if (task.waits) return ENTRY;
+      if (!this.history.isPromising(form) && !this.#beginsPipeline(session))
+        return { kind: 'entry', form };
+    }
+    if (isError(request) || !this.#isAllowed(replica, session, task, command, request))
+      return ENTRY;
+    const result = this.#run(replica, session, { task, command, request, isLastResort });
+    this.history.tried(form, result.kind !== 'entry');
+    return result;
+  }
+
+  #beginsPipeline({ transport, pending }: Session): boolean {
+    return (
+      transport.hasMoreInput === true &&
+      pending === 0 &&
+      this.history.mayTryPipeline(this.#host.now())
+    );
+  }
+
+  /** Whether the applied dataset alone decides what the command's entry would do. */
+  #isAllowed(
+    replica: Replica,
+    session: Session,
+    { slot }: Task,
+    command: DataCommand,
+    request: unknown,
+  ): boolean {
+    const { facts, reads } = this.#host;
+    const { keyspace, raft, space, appender } = replica;
+    if (keyspace.level < FIFTH_LEVEL || keyspace.isImporting || keyspace.isFollowing) return false;
+    if (!facts.mayChangeNothing(command) || this.#tasks.needsEntry(command, slot)) return false;
+    // A script that is loaded here may be missing in other groups, to which its entry spreads it.
+    if (command.name === 'script|load' && keyspace.slots !== null) return false;
+    if (session.db >= keyspace.count || command.refusal?.(request, keyspace.level)) return false;
+    if (command.runsOthers && this.#admission.refusesTrial(keyspace, { command, request }))
+      return false;
+    // The leader's settings reach a command through the log.
+    const limits = raft.acceptsProposals && !space.isStuck ? appender.announceLimits() : NO_INDEX;
+    const policy = command.runsOthers === true ? facts.scriptPolicy.publish(replica) : NO_INDEX;
+    return maxIndex(limits, policy) <= replica.applied && reads.mayRunEarly(session);
+  }
+
+  #run(replica: Replica, session: Session, attempt: Attempt): TrialResult {
+    const { task, command, request, isLastResort } = attempt;
+    const { reads, access, facts, statistics } = this.#host;
+    const { keyspace } = replica;
+    const now = replica.clock.read();
+    // Like any read, it sees the dataset at the log's own time if no entry can make keys expire.
+    const time = isLastResort && keyspace.hasDue(now) ? asUnixMs(0) : now;
+    const { db, user } = session;
+    const isRestricted = command.runsOthers === true && access.rights(session) !== null;
+    const read = { request, session, db, user, time, isRestricted };
+    const isShort = facts.memory.refusal !== null;
+    statistics.observer.enterNow(session, command, task.args);
+    const result = reads.runner.tentatively(
+      (): TrialResult => {
+        const run = reads.runner.runTrial(
+          command,
+          read,
+          { time, isLastResort, isShort },
+          task.args,
+        );
+        if (run === null) return ENTRY;
+        // The entry would draw other numbers, so a script that writes by chance would do it too rarely.
+        if (run.hasDrawn && !isLastResort && !onlyReads(keyspace, command, request)) return ENTRY;
+        return this.#judge(replica, session, command, run.reply);
+      },
+      (found) => found.kind === 'read' && !(found.reply instanceof WaitReply),
+    );
+    statistics.observer.leave();
+    return result;
+  }
+
+  #judge(replica: Replica, session: Session, command: DataCommand, reply: Reply): TrialResult {
+    if (reply instanceof WaitReply) {
+      if (command.kind === 'write') return ENTRY;
+      if (session.pending > 0) return EARLIER_COMMANDS;
+    }
+    if (replica.applied >= lastVisible(replica)) return { kind: 'read', reply };
+    // What is committed is applied by the end of the turn, unless this node has fallen behind.
+    const { forTurn } = this.#host.held;
+    return lastWait(session) === forTurn && !replica.space.isStuck ? ENTRY : forTurn;
+  }
+}
+
+interface Attempt {
+  readonly task: Task;
+  readonly command: DataCommand;
+  readonly request: unknown;
+  readonly isLastResort: boolean;
+}
