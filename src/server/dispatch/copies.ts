@@ -1,7 +1,7 @@
 import type { Copies, CopiesWanted } from '../../commands/local.ts';
 import type { Config } from '../../config/config.ts';
 import { isUnsyncedByDefault } from '../../config/owned.ts';
-import { isReader, voterIds } from '../../raft/configuration.ts';
+import { isReader } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { RemoteReplicas, ReplicationService } from '../node/services/replication.ts';
@@ -56,17 +56,40 @@ export class CopyWaits {
     host.events.turnEnded.add(this.#progressed);
   }
 
-  /** What is known without asking. Everything that a client was told is on a majority of the nodes. */
+  /** Everything that a client was told is on a majority, and so on this many nodes besides one. */
+  get #ofMajority(): number {
+    const nodes = this.#host.node.replica?.raft.configuration.members ?? [];
+    return Math.floor(nodes.filter(({ voting }) => voting).length / 2);
+  }
+
+  /**
+   * Returns the copies that the commits of the client's writes prove, if it wants no more. Its pipeline then
+   * need not stop, because the reply follows those of the writes. With none under way, a leader knows more.
+   */
+  proved({ pending }: Session, wanted: CopiesWanted): Copies | null {
+    const others = this.#ofMajority;
+    const knowsMore = pending === 0 && this.#host.node.replica?.isLeader === true;
+    if (knowsMore || wanted.leader > 0 || wanted.others > others) return null;
+    return { leader: 0, others, replicas: 0 };
+  }
+
+  /** A wait will begin when the writes before it are answered. The leader is to spare no node meanwhile. */
+  expect(wanted: CopiesWanted): void {
+    const { replica } = this.#host.node;
+    if (wanted.others <= this.#ofMajority) return;
+    if (replica?.isLeader === true) replica.expedite();
+    else this.#ask();
+  }
+
+  /** What is known without asking. */
   known(session: Session): Copies {
     const { lastWrite } = session;
     const [leader = 0, ...others] = this.#stored;
-    const nodes = this.#host.node.replica?.raft.configuration.members ?? [];
-    const voters = nodes.filter(({ voting }) => voting).length;
     // A client may have written nothing in this group, but a node that has no entry is still no copy.
     const count = others.filter((stored) => stored > 0 && stored >= lastWrite).length;
     return {
       leader: this.#stored.length > 0 && leader >= lastWrite ? 1 : 0,
-      others: Math.max(count, Math.floor(voters / 2)),
+      others: Math.max(count, this.#ofMajority),
       replicas: hasUsedOtherGroups(session)
         ? 0
         : (this.#replicas?.countWith(lastWrite, false) ?? 0),
@@ -120,17 +143,19 @@ export class CopyWaits {
       this.#settle(true);
       if (this.#waits.length === 0) return;
       // A majority has a write as soon as it is answered, and spared nodes add nothing to that.
-      const others = Math.floor(voterIds(replica.raft.configuration).length / 2);
-      if (this.#waits.some(({ wanted }) => wanted.others > others)) replica.expedite();
+      if (this.#waits.some(({ wanted }) => wanted.others > this.#ofMajority)) replica.expedite();
       replica.turns.afterAcknowledgement(this.#progressed);
     } else {
       this.#settle(false);
-      if (!this.#isAsking && this.#waits.length > 0) {
-        this.#isAsking = true;
-        this.#host.own.run(['raft.stored'], (reply) => this.#answered(reply));
-      }
+      if (this.#waits.length > 0) this.#ask();
     }
     this.#rest();
+  }
+
+  #ask(): void {
+    if (this.#isAsking) return;
+    this.#isAsking = true;
+    this.#host.own.run(['raft.stored'], (reply) => this.#answered(reply));
   }
 
   #answered(raw: Reply): void {
@@ -152,14 +177,12 @@ export class CopyWaits {
       const copies = this.#found(wait);
       const others = copies.others + (wanted.countsReplicas ? copies.replicas : 0);
       const enough = copies.leader >= wanted.leader && others >= wanted.others;
-      // Until its earlier commands are answered, it is open what the client has written.
-      const isReady = session.pending <= 1;
       // Unasked, replicas acknowledge once a second.
-      if (isReady && isNew && !enough && wanted.countsReplicas && this.#replicas !== undefined) {
+      if (isNew && !enough && wanted.countsReplicas && this.#replicas !== undefined) {
         this.#replicas.countWith(session.lastWrite, true);
         wait.consumers ??= this.#replicas.acknowledgements.begin();
       }
-      if (session.gone || (isReady && ((isNew && enough) || now >= deadline))) done(copies);
+      if (session.gone || (isNew && enough) || now >= deadline) done(copies);
       else this.#waits.push(wait);
     }
   }

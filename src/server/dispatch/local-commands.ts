@@ -62,12 +62,13 @@ export class LocalCommands {
       reply = onBug(command.name, error);
       if (context.finishDeferred(reply)) return null;
     }
-    if (observer.stop(command, startedAt, reply)) observer.explain(args, session);
+    const runsAgain = reply === AFTER_EARLIER_COMMANDS;
+    if (!runsAgain && observer.stop(command, startedAt, reply)) observer.explain(args, session);
     // This is outside the `try`, because a proposal that fails half way must stop the process.
     if (reply instanceof Internal)
       return this.#tasks.task(session, reply.command, reply.args, args, reply);
     if (reply instanceof Explicit) return this.#explicit(session, reply, args);
-    if (reply === AFTER_EARLIER_COMMANDS) holds(waiting, session, args, EARLIER_COMMANDS);
+    if (runsAgain) holds(waiting, session, args, EARLIER_COMMANDS);
     else if (reply instanceof Postponed) reply.start(context.deferAlone());
     else if (!(reply instanceof Deferred)) observer.large.reply(session, command, args, reply);
     return null;

@@ -18,6 +18,7 @@ import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import { PendingReply, type Session } from '../session/session.ts';
 import type { Queued } from '../session/transaction.ts';
 import { Transactions } from '../session/transactions.ts';
+import { AFTER_EARLIER_COMMANDS } from '../session/wait.ts';
 import type { LocalView } from './view.ts';
 
 const NOT_IN_TRANSACTION = new ErrorReply(
@@ -135,6 +136,13 @@ export class ServerContext implements LocalContext {
     const { session } = this;
     const { copies } = this.node;
     if (this.#isInside) return reply(copies.known(session));
+    const proved = copies.proved(session, wanted);
+    if (proved !== null) return reply(proved);
+    if (session.pending > 0) {
+      // Until its earlier commands are answered, it is open what the client has written.
+      copies.expect(wanted);
+      return AFTER_EARLIER_COMMANDS;
+    }
     const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE);
     session.replies.enqueue(pending);
     pending.receiver = new BlockReceiver(session, pending);

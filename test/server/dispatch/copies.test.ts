@@ -123,12 +123,18 @@ t.test('a wait ends at its timeout or with its client, under one timer for all',
   t.equal(endless.answers.length, 1);
 });
 
-t.test('a wait does not end while an earlier command of its client may yet write', async (t) => {
-  const { wait, pass, state } = member();
-  const session = wait({ timeout: 1, countsReplicas: true }, { pending: 2 });
-  pass(5);
-  t.same([session.answers, state.asked], [[], 0]);
-});
+t.test(
+  'a commit proves a majority, which only a leader with no write under way can better',
+  async (t) => {
+    const proved = (isLeader, pending, wanted) =>
+      member(isLeader).waits.proved({ pending }, { leader: 0, others: 1, ...wanted })?.others;
+    t.strictSame([proved(false, 0), proved(true, 1), proved(true, 0)], [1, 1, undefined]);
+    t.strictSame(
+      [proved(false, 0, { others: 2 }), proved(false, 0, { leader: 1 })],
+      [undefined, undefined],
+    );
+  },
+);
 
 t.test('after a second, progress is noticed only by the timer', async (t) => {
   const { wait, endTurn, pass, state } = member();
