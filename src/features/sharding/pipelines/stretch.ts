@@ -4,8 +4,9 @@ import type { CommandTable } from '../../../commands/command-table.ts';
 import { hasUndeclaredKeys } from '../../../commands/cross-group/confined.ts';
 import { publish } from '../../../commands/pubsub/publish.ts';
 import { keysOfCommand } from '../../../commands/slots/keys-of.ts';
+import { isExec } from '../../../commands/transactions/exec.ts';
 import { type ErrorReply, isError } from '../../../resp/reply.ts';
-import { decodeCommand, isExec } from '../../../server/observe/carried.ts';
+import { decodeCommand } from '../../../server/observe/carried.ts';
 import type { ProxiedCommand } from '../../../server/proxy/client-queue.ts';
 import {
   HIDES_OUTAGES,
@@ -55,11 +56,13 @@ class RoundTrips {
   #destination = '';
   #hasReads = false;
 
-  /** `destination` is empty for a command with keys of several groups. */
-  add(destination: string, isWrite: boolean): void {
-    const follows = destination === this.#destination && !(isWrite && this.#hasReads);
-    if (destination === '') this.count += isWrite ? 2 : 1;
-    else if (!follows) this.count++;
+  /** `group` is empty for a command with keys of several groups. */
+  add(group: string, hasOneSlot: boolean, isWrite: boolean): void {
+    // A command on several slots goes by the coordinator, which sends only writes without waiting.
+    const destination = hasOneSlot ? group : `coordinator ${group}`;
+    const mayFollow = isWrite ? !this.#hasReads : hasOneSlot;
+    if (group === '') this.count += isWrite ? 2 : 1;
+    else if (destination !== this.#destination || !mayFollow) this.count++;
     this.#hasReads = !isWrite;
     this.#destination = destination;
   }
@@ -87,7 +90,8 @@ export function firstStretch(
     const owners = own.map(ownerOf);
     if (!owners.every(isReachable) || bytes + command.body.length > MAX_BYTES) break;
     const isInOneGroup = owners.length === 1 || new Set(owners).size === 1;
-    trips.add(isInOneGroup ? (owners[0] ?? '') : '', command.isWrite);
+    const hasOneSlot = own.every((slot) => slot === own[0]);
+    trips.add(isInOneGroup ? (owners[0] ?? '') : '', hasOneSlot, command.isWrite);
     for (const group of owners) groups.add(group);
     for (const slot of own) slots.push(slot);
     isWrite ||= command.isWrite;
