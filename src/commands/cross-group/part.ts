@@ -5,6 +5,7 @@ import { asUnixMs } from '../../base/ids.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { refusalOf } from '../../budget/budget.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { NEEDS_ENTRY } from '../../keyspace/trial/trial.ts';
 import { Journal } from '../../keyspace/undo/journal.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
@@ -27,6 +28,7 @@ import {
   PART_HEAD,
   PART_READ,
   PART_WRITE,
+  type PartHead,
   type PartRequest,
   refusedWith,
 } from './format.ts';
@@ -52,6 +54,7 @@ function runPart(whole: RunContext, part: PartRequest): Reply {
   const { keyspace } = whole;
   const { head } = part;
   const messages = keyspace.outbox.length;
+  if (keyspace.trial !== null && !standsAlone(keyspace, head)) throw NEEDS_ENTRY;
   let result: Reply[];
   try {
     result = runAdmitted(whole, part);
@@ -61,10 +64,19 @@ function runPart(whole: RunContext, part: PartRequest): Reply {
         ? answer('refused', { reason: 'loan-limit' }, [error.reply])
         : refusedWith(refusalOf(error));
   }
+  // A refusal may have to raise a fence, and may not hold any more when an entry is applied.
+  if (keyspace.trial !== null && result[0] !== 'ok') throw NEEDS_ENTRY;
   if (isProbe(part)) keyspace.outbox.truncate(messages);
   if (head.isChained === true && result[0] !== 'ok' && result[0] !== 'fenced')
     keyspace.crossGroup.ledger.fence(head.id, keyspace.index);
   return result;
+}
+
+/** Whether the part is the decision of a transaction in this group alone, which leaves no record. */
+function standsAlone({ crossGroup }: Keyspace, head: PartHead): boolean {
+  const { call, id, loans, writers = [], timing } = head;
+  const isOfOthers = loans !== undefined || writers.length > 0 || timing !== undefined;
+  return call === 'decide' && !isOfOthers && !crossGroup.ledger.locks.has(id);
 }
 
 /** Reads that the coordinator makes to plan a command. Their misses are not the client's. */
@@ -244,8 +256,8 @@ function run(context: PartContext, { part, span }: Admitted, checked: Reply[]): 
   const scope = new KeyScope(keyspace, part);
   const mayOverflow =
     context.replyLimit !== undefined && head.call !== 'read' && !steps.every(isPlainSet);
-  const journal =
-    mayOverflow || needsJournal(head, steps) ? new Journal(keyspace, true) : undefined;
+  const mayRollBack = keyspace.trial === null && (mayOverflow || needsJournal(head, steps));
+  const journal = mayRollBack ? new Journal(keyspace, true) : undefined;
   let replies: Reply[] = [];
   let changes = new Map<string, string>();
   let refusal: Reply[] | null = null;
