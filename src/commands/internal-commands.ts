@@ -35,11 +35,13 @@ import { slotScan } from './slots/slot-scan.ts';
 import { nodeLimits } from './stream/node-limits.ts';
 import { execCommands, version } from './transactions/exec.ts';
 import { sparing } from './transactions/sparing.ts';
+import { untilWaitCommand } from './transactions/until-wait.ts';
 
 /** Commands that nodes send each other and write to the log in place of those that clients send. */
 export function internalCommands(table: CommandTable): readonly DataCommand[] {
   return [
     ...execCommands(table),
+    untilWaitCommand(table),
     ...partCommands(table),
     outcomeCommand(table),
     awaitChange,

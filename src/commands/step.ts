@@ -43,6 +43,8 @@ export class StepContext implements RunContext {
   scriptNode: ScriptNode | undefined;
   /** Size of the last step's reply, as all nodes see it. */
   replyBytes = 0;
+  /** A step that would wait returns its `WaitReply`. It is not counted, because it will be run again. */
+  showsWaits = false;
   readonly #whole: RunContext;
 
   constructor(
@@ -83,7 +85,8 @@ export function runStep(context: StepContext, step: Step): Reply {
   // Replies must also be encoded and sent, at a step for each byte.
   context.replyBytes = command.isOfNode === true ? 0 : Math.min(replyBytes(reply), MAX_REPLY_BYTES);
   budget.oweSteps(context.replyBytes);
-  return reply instanceof WaitReply ? (command.blocking?.empty ?? null) : reply;
+  const isEmpty = reply instanceof WaitReply && !context.showsWaits;
+  return isEmpty ? (command.blocking?.empty ?? null) : reply;
 }
 
 /** Runs the command of a step, which pays only what it would pay on its own. */
@@ -97,6 +100,7 @@ export function runUncharged(context: StepContext, step: Step): Reply {
   const { stopwatch } = context;
   const startedAt = stopwatch?.start(command, words <= FEW_WORDS) ?? 0;
   const reply = runRecorded(context, command, request, step);
-  stopwatch?.stop(command, startedAt, reply);
+  if (!(context.showsWaits && reply instanceof WaitReply))
+    stopwatch?.stop(command, startedAt, reply);
   return reply;
 }

@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.ts';
-import type { Args } from './args.ts';
+import { Args } from './args.ts';
 import { CommandGatherer, MAX_POSITION } from './command-gatherer.ts';
 import type { ParserLimits } from './parser-limits.ts';
 
@@ -110,6 +110,17 @@ export class CommandParser {
       }
       const progress = this.#gather(args);
       if (progress !== 'nothing') return progress;
+    }
+  }
+
+  /** Yields the complete commands in RESP that {@link next} will return, without reading them. */
+  *peek(): Iterable<Args> {
+    const args = new Args();
+    if (this.#gatherer.length > 0 || this.#error !== '') return;
+    for (let at = this.#at; at < this.#end; ) {
+      at = parseCommand(this.#chunk, at, this.#end, args);
+      if (at < 0 || args.count === 0 || args.count > this.#limits.maxArguments) return;
+      yield args;
     }
   }
 

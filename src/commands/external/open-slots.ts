@@ -11,7 +11,7 @@ import type { CommandTable } from '../command-table.ts';
 import { getKeys } from '../key-positions.ts';
 import { unmove } from '../list/move.ts';
 import { WITH_ANSWERS } from '../scripting/answers.ts';
-import { EXEC_READ, EXEC_WRITE, refusedStep } from '../transactions/exec.ts';
+import { isExec, refusedStep } from '../transactions/exec.ts';
 
 /** In the programs, with a database and a key: the index of the entry that has locked it. */
 export const LOCK = 'locked:';
@@ -71,8 +71,7 @@ function keysOf(table: CommandTable, args: Args, db: number): KeyIn[] {
   if (command.name === WITH_ANSWERS) return keysOf(table, args.rest(2), db);
   const named = (of: Command, words: Args): string[] =>
     getKeys(of, words).map((i) => words.string(i));
-  if (command.name !== EXEC_WRITE && command.name !== EXEC_READ)
-    return named(command, args).map((key) => [db, key]);
+  if (!isExec(command.name)) return named(command, args).map((key) => [db, key]);
   const keys: KeyIn[] = [];
   const refusal = refusedStep(table, args, (step, words, stepDb) => {
     for (const key of named(step, words)) keys.push([stepDb, key]);

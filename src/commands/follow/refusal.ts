@@ -4,7 +4,7 @@ import type { DataCommand } from '../command.ts';
 import { IMPORT_KEYS } from '../external/entries.ts';
 import { LOAD_STEP } from '../load/load-entry.ts';
 import { loadingRefusal } from '../loading.ts';
-import { EXEC_WRITE, type ExecRequest } from '../transactions/exec.ts';
+import { type ExecRequest, isExec } from '../transactions/exec.ts';
 import { isPartForSource } from './source-parts.ts';
 import { READ_ONLY } from './state.ts';
 
@@ -31,7 +31,7 @@ export function entryRefusal(
 
 /** What a script writes is refused when it gets there. */
 function writes({ name, flags }: DataCommand, request: unknown): boolean {
-  if (name !== EXEC_WRITE)
+  if (!isExec(name))
     return name.startsWith('raft.') ? CHANGE_KEYS.has(name) : flags.includes('write');
   return (request as ExecRequest).steps.some((step) => writes(step.command, step.request));
 }

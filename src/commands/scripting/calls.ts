@@ -3,7 +3,7 @@ import { isError } from '../../resp/reply.ts';
 import type { DataCommand } from '../command.ts';
 import { isPart } from '../cross-group/format.ts';
 import { publishes } from '../pubsub/publish.ts';
-import { EXEC_READ, EXEC_WRITE, type ExecRequest } from '../transactions/exec.ts';
+import { type ExecRequest, isExec } from '../transactions/exec.ts';
 import type { Call, EvalRequest } from './eval.ts';
 import type { FunctionCall } from './fcall.ts';
 import { findBody, findFunction } from './libraries.ts';
@@ -30,9 +30,7 @@ export interface Program {
 /** The commands of a transaction; any other command stands for itself. */
 export function partsOf(whole: Invocation): readonly Invocation[] {
   const { name } = whole.command;
-  return name === EXEC_WRITE || name === EXEC_READ || isPart(name)
-    ? (whole.request as ExecRequest).steps
-    : [whole];
+  return isExec(name) || isPart(name) ? (whole.request as ExecRequest).steps : [whole];
 }
 
 /** Undefined if the command runs no script or function, or an unknown one. */

@@ -6,7 +6,7 @@ import type { SlotView } from '../../slots/slot-view.ts';
 import type { Command } from '../command.ts';
 import type { CommandTable } from '../command-table.ts';
 import { getKeys } from '../key-positions.ts';
-import { EXEC_READ, EXEC_WRITE, refusedStep } from '../transactions/exec.ts';
+import { isExec, refusedStep } from '../transactions/exec.ts';
 import { type KeyInDb, keysOfCommand, namesDatabase } from './keys-of.ts';
 
 /** The slot of two things together. */
@@ -18,10 +18,6 @@ export function commonSlot(a: number, b: number): number {
 function hasOneKey(command: Command): boolean {
   const isData = command.kind === 'read' || command.kind === 'write';
   return isData && command.keys !== undefined && command.hasSeveralKeys === false;
-}
-
-function isExec({ name }: Command): boolean {
-  return name === EXEC_WRITE || name === EXEC_READ;
 }
 
 function slotAt(args: Args, i: number, rules: RuleTable | null, db: number): number {
@@ -37,7 +33,7 @@ export function allKeysOf(
   args: Args,
   db: number,
 ): KeyInDb[] {
-  if (!isExec(command)) return keysOfCommand(command, args, db);
+  if (!isExec(command.name)) return keysOfCommand(command, args, db);
   const keys: KeyInDb[] = [];
   for (let i = 4, end = watchesEnd(args); i < end; i += 3)
     keys.push({ db: Number(args.string(i - 2)), key: args.string(i) });
@@ -80,7 +76,7 @@ export function slotOfCommand(
   slots: SlotView | null,
   db: number,
 ): number {
-  if (!isExec(command)) return slotOfKeys(command, args, slots, db);
+  if (!isExec(command.name)) return slotOfKeys(command, args, slots, db);
   const rules = slots === null ? null : slots.rules;
   let slot = NO_SLOT;
   for (let i = 4, end = watchesEnd(args); i < end; i += 3) {

@@ -191,6 +191,12 @@ export function discardedFor({ text }: ErrorReply): ErrorReply {
 
 export const EXEC_WRITE = 'raft.exec';
 export const EXEC_READ = 'raft.exec.read';
+export const EXEC_UNTIL_WAIT = 'raft.exec.until-wait';
+
+/** Whether the command carries a client's commands, as {@link ExecReader} reads them. */
+export function isExec(name: string): boolean {
+  return name === EXEC_WRITE || name === EXEC_READ || name === EXEC_UNTIL_WAIT;
+}
 
 /** Returns the versions of keys: how nodes see WATCH. */
 export const version: DataCommand = dataCommand<readonly string[]>({

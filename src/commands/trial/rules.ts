@@ -31,5 +31,7 @@ export function mayBeTried(command: DataCommand): boolean {
 export function admitStep(keyspace: Keyspace, trial: Trial, command: DataCommand): void {
   // A command without keys, such as DBSIZE, would count expired ones without looking them up.
   const seesExpired = command.keys === undefined && keyspace.hasDue(trial.time);
-  if (!mayBeTried(command) || (seesExpired && !trial.isLastResort)) throw NEEDS_ENTRY;
+  // An internal command may change more than keys, whatever its group.
+  const isAllowed = mayBeTried(command) && !command.name.startsWith('raft.');
+  if (!isAllowed || (seesExpired && !trial.isLastResort)) throw NEEDS_ENTRY;
 }

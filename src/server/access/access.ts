@@ -7,7 +7,7 @@ import type { Command } from '../../commands/command.ts';
 import { isPart } from '../../commands/cross-group/format.ts';
 import { commandsOfPart } from '../../commands/cross-group/part-reader.ts';
 import type { LocalUsers, LoginOutcome, NamedLogin } from '../../commands/local.ts';
-import { EXEC_READ, EXEC_WRITE, refusedStep } from '../../commands/transactions/exec.ts';
+import { isExec, refusedStep } from '../../commands/transactions/exec.ts';
 import { exec } from '../../commands/transactions/multi.ts';
 import { ConfigError } from '../../config/directives.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -129,7 +129,7 @@ export class Access implements LocalUsers {
   /** Checks the client's commands that an internal one carries or stands for. */
   #refuseInternal(rights: User, session: Session, command: Command, args: Args): ErrorReply | null {
     const { table } = this.#host;
-    if (command.name === EXEC_WRITE || command.name === EXEC_READ) {
+    if (isExec(command.name)) {
       return refusedStep(table, args, (step, words) => this.#refuse(rights, session, step, words));
     }
     if (isPart(command.name)) {

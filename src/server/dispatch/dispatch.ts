@@ -33,6 +33,7 @@ import { allGates, diskGate } from './gates.ts';
 import { needsLeader } from './interceptor.ts';
 import { LocalCommands } from './local-commands.ts';
 import { Pause } from './pause.ts';
+import { PipelinedPops } from './pipelined-pops.ts';
 import type { Reads } from './reads.ts';
 import { firstKeySlot } from './redirect-slot.ts';
 import { isRepeatable } from './repeats.ts';
@@ -71,6 +72,7 @@ export class Dispatcher {
   readonly #planner: ScriptPlanner;
   readonly #admission: ScriptAdmission;
   readonly #writes: Writes;
+  readonly #pops: PipelinedPops;
 
   constructor(host: Parts, fairTurns: FairTurns) {
     this.pause = new Pause(host.world, () => host.waiting.wake('pause'));
@@ -84,6 +86,7 @@ export class Dispatcher {
     this.#admission = new ScriptAdmission(host);
     this.#writes = new Writes(host, this.#planner, this.#admission);
     this.trials = new Trials(host, this.#tasks, this.#admission);
+    this.#pops = new PipelinedPops(host, this.#tasks);
     this.blockedReads = new BlockedReads(host);
   }
 
@@ -141,7 +144,10 @@ export class Dispatcher {
     } else if (command.kind === 'local') {
       const task = this.#local.run(session, command, args);
       if (task !== null) this.#route(session, task);
-    } else this.#route(session, this.#tasks.task(session, command, args, args, null));
+    } else {
+      const task = this.#tasks.task(session, command, args, args, null);
+      this.#route(session, task.waits ? this.#pops.join(session, task) : task);
+    }
   }
 
   /** Keeps a command for EXEC. */

@@ -1,7 +1,7 @@
 import { type MonotonicMs, NO_NODE } from '../../base/ids.ts';
 import type { Command } from '../../commands/command.ts';
 import { storedSettings } from '../../commands/policy/settings.ts';
-import { EXEC_WRITE } from '../../commands/transactions/exec.ts';
+import { isExec } from '../../commands/transactions/exec.ts';
 import { mayBeTried } from '../../commands/trial/rules.ts';
 import { EMPTY_BYTES } from '../../keyspace/state.ts';
 import type { Args } from '../../resp/args.ts';
@@ -185,7 +185,8 @@ export class NodeFacts implements GateFacts {
 
   mayChangeNothing(command: Command): boolean {
     if (command.kind === 'local' || command.kind === 'container') return false;
-    return mayBeTried(command) && (command.name === EXEC_WRITE || !this.isInternal(command));
+    const carriesSteps = isExec(command.name) || command.twoPhase?.steps !== undefined;
+    return mayBeTried(command) && (carriesSteps || !this.isInternal(command));
   }
 
   get access(): GateFacts['access'] {

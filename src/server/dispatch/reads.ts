@@ -10,6 +10,7 @@ import {
 import { OUTAGE_TEXTS } from '../../base/protocol-texts.ts';
 import type { DataCommand, KeySpec } from '../../commands/command.ts';
 import { getKeys } from '../../commands/key-positions.ts';
+import { notRun } from '../../commands/two-phase.ts';
 import type { Settings } from '../../config/settings.ts';
 import { interruption } from '../../replica/outcomes/interruption.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -446,7 +447,10 @@ export class Reads {
     for (const { session } of due) {
       // Workers exit on an error from a blocking command, but survive a lost connection.
       for (const pending of session.replies.movableReads())
-        session.finish(pending, pending.isPatient ? interruption() : reply);
+        session.finish(
+          pending,
+          pending.isPatient ? interruption() : notRun(pending.command, reply),
+        );
       this.#goOn(session);
     }
   }

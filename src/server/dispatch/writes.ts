@@ -12,6 +12,7 @@ import type { ErrorReply } from '../../resp/reply.ts';
 import { NO_SLOT } from '../../slots/key-slot.ts';
 import type { Access } from '../access/access.ts';
 import type { Shared } from '../node/shared.ts';
+import { awaitsOutcome } from '../proxy/client-queue.ts';
 import type { ScriptAdmission } from '../scripts/admission.ts';
 import { type Entry, isPlanned, type ScriptPlanner } from '../scripts/planner.ts';
 import { REPLY_OF_WRITE } from '../session/reply-state.ts';
@@ -114,7 +115,7 @@ export class Writes {
     pending: PendingReply,
   ): EntryHeader | null {
     const { command, session, isPatient } = pending;
-    const isRecovered = session.mode.proxies === 'all' || isPatient;
+    const isRecovered = session.mode.proxies === 'all' || awaitsOutcome(pending);
     if (!isRecovered || keyspace.level === FIRST_LEVEL || command.kind === 'local') return null;
     const header = new EntryHeader();
     header.node = outcomes.self;

@@ -1,13 +1,9 @@
 import { isPart, PART_HEAD } from '../../commands/cross-group/format.ts';
-import { EXEC_READ, EXEC_WRITE } from '../../commands/transactions/exec.ts';
+import { isExec } from '../../commands/transactions/exec.ts';
 import { unwrapped } from '../../commands/transactions/wrappers.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
 import { parseInteger } from '../../resp/numbers.ts';
-
-export function isExec(name: string): boolean {
-  return name === EXEC_WRITE || name === EXEC_READ;
-}
 
 /** The arguments of an encoded command. */
 export function decodeCommand(bytes: Buffer): Args {

@@ -1,7 +1,7 @@
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import { isPart } from '../../commands/cross-group/format.ts';
+import { isExec } from '../../commands/transactions/exec.ts';
 import { isAudited } from './audit.ts';
-import { isExec } from './carried.ts';
 import { Distribution } from './distribution.ts';
 
 /** The first calls of a command are all measured; after that, one in {@link ONE_IN} of the short ones. */

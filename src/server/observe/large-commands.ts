@@ -1,4 +1,5 @@
 import type { Command } from '../../commands/command.ts';
+import { isExec } from '../../commands/transactions/exec.ts';
 import type { Config } from '../../config/config.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Args } from '../../resp/args.ts';
@@ -8,7 +9,7 @@ import type { World } from '../../world/world.ts';
 import { NOTHING } from '../session/placeholder.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { addressOf } from './address.ts';
-import { decodeCommand, isExec } from './carried.ts';
+import { decodeCommand } from './carried.ts';
 import { CommandLog } from './command-log.ts';
 import { excerptOf, shortened, wordsOf } from './words.ts';
 

@@ -1,9 +1,9 @@
 import type { DelayCause } from '../../base/delay-causes.ts';
 import type { LongTurnsOfCause } from '../../commands/observer.ts';
+import { isExec } from '../../commands/transactions/exec.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { TaskName } from '../../world/background/budget.ts';
 import type { World } from '../../world/world.ts';
-import { isExec } from './carried.ts';
 
 const TASK_CAUSES: Readonly<Record<TaskName, DelayCause>> = {
   'snapshot-write': 'snapshot',

@@ -3,6 +3,7 @@ import type { DataCommand, LocalCommand, Stopwatch } from '../../commands/comman
 import { decodeHead, isPart } from '../../commands/cross-group/format.ts';
 import { exists } from '../../commands/keys/exists.ts';
 import type { LocalObserver, TimesOfCommand } from '../../commands/observer.ts';
+import { EXEC_UNTIL_WAIT } from '../../commands/transactions/exec.ts';
 import { unwrapped } from '../../commands/transactions/wrappers.ts';
 import type { Config } from '../../config/config.ts';
 import type { Settings } from '../../config/settings.ts';
@@ -409,7 +410,8 @@ export class Observer implements Stopwatch, LocalObserver {
   /** Yields the statistics of each command that was called or rejected, in the order of first use. */
   *commands(): Iterable<readonly [name: string, time: CommandTime]> {
     for (const [{ name }, time] of this.#times) {
-      if (time.calls + time.rejected > 0) yield [name, time];
+      // No client has asked for that entry, and its commands count by themselves.
+      if (time.calls + time.rejected > 0 && name !== EXEC_UNTIL_WAIT) yield [name, time];
     }
   }
 

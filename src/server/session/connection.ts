@@ -116,6 +116,19 @@ export class Connection implements Transport, SocketEvents {
     return this.#parser.buffered > 0;
   }
 
+  peek(): Iterable<Args> {
+    return this.#renames === null ? this.#parser.peek() : [];
+  }
+
+  skip(commands: number): void {
+    const args = new Args();
+    for (let i = 0; i < commands; i++)
+      assert(
+        this.#parser.next(args) === 'command',
+        'only commands that were peeked at are skipped',
+      );
+  }
+
   get queryBufferBytes(): number {
     return this.#parser.buffered;
   }
@@ -254,6 +267,7 @@ export class Connection implements Transport, SocketEvents {
     }
     return (
       session.replies.isFull ||
+      session.stopsReading ||
       (this.#strict && session.replies.out.length > MAX_UNREAD_BEFORE_LOGIN) ||
       (!session.share.hasCredit && this.hasMoreInput && !session.share.check())
     );

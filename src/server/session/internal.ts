@@ -26,6 +26,7 @@ export class BlockReceiver implements Receiver {
     this.#session.isExecuting = false;
     this.#session.blockedOn = null;
     const { hasWaited } = this.#pending;
+    this.#session.expectsWait = hasWaited;
     if (this.#session.remote !== null) this.#session.remote.hasWaited = hasWaited;
     if (isError(reply)) return reply;
     // The client's node sees this reply in its log too, and knows best whether the client is still there.

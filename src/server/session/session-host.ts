@@ -64,6 +64,9 @@ export interface TransportOf<Session> {
   close(): void;
   /** Another command has arrived behind the one that is being dispatched. */
   readonly hasMoreInput?: boolean;
+  /** Yields those commands. They stay unread, unless they are skipped because they have run already. */
+  peek?(): Iterable<Args>;
+  skip?(commands: number): void;
   /** `own`: not a client's, but for this node's own commands. */
   readonly kind: 'socket' | 'proxy' | 'own';
 }

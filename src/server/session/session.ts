@@ -111,6 +111,10 @@ export class Session implements LocalSession {
   lastWrite: LogIndex = NO_INDEX;
   /** Later commands wait for the one that is under way, such as a blocking command or a login. */
   isExecuting = false;
+  /** Commands are running that have not been read yet (`dispatch/pipelined-pops.ts`), so none is read. */
+  stopsReading = false;
+  /** The client's last blocking command has found nothing, and so its next one will probably wait. */
+  expectsWait = false;
   /** The client's blocking command, from its dispatch until its reply. */
   blockedOn: PendingReply | null = null;
   /** What a blocking command has popped. It is put back if the client goes before the reply is sent. */

@@ -1,7 +1,7 @@
 import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
-import { discardedFor } from '../../../commands/transactions/exec.ts';
+import { discardedFor, isExec } from '../../../commands/transactions/exec.ts';
 import { type ErrorReply, isError, NULL_ARRAY, type Reply } from '../../../resp/reply.ts';
-import { decodeCommand, isExec } from '../../../server/observe/carried.ts';
+import { decodeCommand } from '../../../server/observe/carried.ts';
 import type { PendingReply } from '../../../server/session/session.ts';
 import { outageIn } from '../../../server/session/standalone-errors.ts';
 import { SEVERAL_SLOTS } from '../../../slots/key-slot.ts';

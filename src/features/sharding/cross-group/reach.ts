@@ -3,9 +3,9 @@ import type { CommandTable } from '../../../commands/command-table.ts';
 import { hasUndeclaredKeys, isConfined } from '../../../commands/cross-group/confined.ts';
 import { patternOf } from '../../../commands/cross-group/scope.ts';
 import { findScript, isEvictable } from '../../../commands/scripting/programs.ts';
+import { isExec } from '../../../commands/transactions/exec.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { Args } from '../../../resp/args.ts';
-import { isExec } from '../../../server/observe/carried.ts';
 
 /** Scripts whose sources are remembered; and the longest source that is examined. */
 const MAX_SOURCES = 1000;

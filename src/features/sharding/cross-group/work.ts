@@ -5,9 +5,10 @@ import type { Detail, KeyName, Terms } from '../../../commands/cross-group/forma
 import type { GivenStatistics } from '../../../commands/search/merge-parts.ts';
 import { keysOfCommand } from '../../../commands/slots/keys-of.ts';
 import type { ExecRequest, Watch } from '../../../commands/transactions/exec.ts';
+import { isExec } from '../../../commands/transactions/exec.ts';
 import { Args } from '../../../resp/args.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
-import { clientCommands, isExec } from '../../../server/observe/carried.ts';
+import { clientCommands } from '../../../server/observe/carried.ts';
 import type { Answer, Flow } from '../../../slots/commit/calls.ts';
 
 export type Word = string | Uint8Array;

@@ -1,6 +1,6 @@
 import { assert } from '../../../base/assert.ts';
+import { isExec } from '../../../commands/transactions/exec.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
-import { isExec } from '../../../server/observe/carried.ts';
 import type { ProxiedCommand } from '../../../server/proxy/client-queue.ts';
 import { NO_TOUCH } from '../../../server/session/observation.ts';
 import type { JobParts } from '../cross-group/job.ts';

@@ -2,6 +2,7 @@ import { NO_NODE } from '../../../base/ids.ts';
 import type { Command, DataCommand } from '../../../commands/command.ts';
 import { CROSS_SLOT, movedTo, NOT_SERVED } from '../../../commands/slots/errors.ts';
 import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
+import { EXEC_UNTIL_WAIT } from '../../../commands/transactions/exec.ts';
 import { interruptedAt } from '../../../replica/outcomes/interruption.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
@@ -95,6 +96,8 @@ export class ForwardingPolicy implements SlotRouting {
 
   #isCoordinated({ session, command }: PendingReply, body: Buffer): boolean {
     const { coordinator } = this.#parts;
+    // A transaction would not stop at a wait. After CROSSSLOT, the client's node sends the commands singly.
+    if (command.name === EXEC_UNTIL_WAIT) return false;
     return (
       coordinator.serves(session, command) ||
       coordinator.rejoins(session, command, decodeCommand(body))

@@ -5,7 +5,7 @@ import { standingOf } from '../../../commands/definitions/stamps.ts';
 import { publish } from '../../../commands/pubsub/publish.ts';
 import { CROSS_SLOT, movedTo } from '../../../commands/slots/errors.ts';
 import { slotOfKeys } from '../../../commands/slots/slot-of.ts';
-import { EXEC_READ, EXEC_WRITE } from '../../../commands/transactions/exec.ts';
+import { isExec } from '../../../commands/transactions/exec.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
@@ -84,8 +84,7 @@ export function routeBySlot(
   }
   if (slots.holder(slot) !== slots.state.self) {
     // EXEC has this slot only if its commands were queued after ASKING.
-    const isAsking =
-      command.flags.includes('asking') || [EXEC_READ, EXEC_WRITE].includes(command.name);
+    const isAsking = command.flags.includes('asking') || isExec(command.name);
     if (groups.shardGroups.admits(slots, session, slot, isAsking))
       return toImporter(replica, session, slot);
     if (groups.policy.asksLeader(session, slot)) return PROXY;
