@@ -9,7 +9,7 @@ export type RegisterAction =
       readonly kind: 'swap';
       readonly key: string;
       readonly from: string | null;
-      readonly to: string;
+      readonly to: string | null;
       /** False: it found another value. Null: the client was not told. */
       readonly swapped: boolean | null;
     };

@@ -5,6 +5,7 @@ import { Banks } from './banks.ts';
 import { Counters, Ids } from './counters.ts';
 import { Deadlines } from './deadlines.ts';
 import { Leases } from './leases.ts';
+import { Locks } from './locks.ts';
 import { Messages } from './messages.ts';
 import { Pipelines } from './pipelines.ts';
 import { Queues } from './queues.ts';
@@ -23,6 +24,7 @@ function erased<A>(workload: Workload<A>): Workload<unknown> {
 const MAKERS: Readonly<Record<string, Maker>> = {
   appends: (_, isSpread) => erased(isSpread ? new SpreadAppends() : new Appends()),
   registers: () => erased(new Registers()),
+  locks: () => erased(new Locks()),
   counters: () => erased(new Counters(false)),
   'old-reads': () => erased(new Counters(true)),
   ids: () => erased(new Ids()),
