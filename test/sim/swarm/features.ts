@@ -50,6 +50,7 @@ import { replicas } from './clients/replicas.ts';
 import { scripts } from './clients/scripts.ts';
 import { standaloneCache, standaloneKeys, standaloneSettings } from './clients/standalone.ts';
 import { subscribers } from './clients/subscribers.ts';
+import { conditionalWrites, streamReaders } from './clients/unchanged.ts';
 import { users } from './clients/users.ts';
 import { archive, COPIES, standby } from './copies/features.ts';
 import { sentinelFailover } from './copies/sentinel.ts';
@@ -106,7 +107,16 @@ const CROSS_GROUP: readonly Feature[] = [
 ];
 
 export const CLIENTS: readonly Feature[] = [
-  ...[pipelines, journals, readers, sweep, transactions, watchers],
+  ...[
+    pipelines,
+    journals,
+    readers,
+    sweep,
+    transactions,
+    watchers,
+    conditionalWrites,
+    streamReaders,
+  ],
   ...[locks, ...QUEUES, families, modelled, scripts, local, flood, replicas],
   ...[standaloneKeys, standaloneCache, standaloneSettings, keyBrowser],
   ...CROSS_GROUP,
@@ -161,7 +171,7 @@ export const THEMES: Readonly<Record<string, Theme>> = {
     isNarrow: true,
     shapes: [{ groups: [3] }, { groups: [3] }, { groups: [5] }],
     features: [
-      ...[journals, readers, transactions, users],
+      ...[journals, readers, transactions, users, conditionalWrites, streamReaders],
       ...[inElection, inFork, inTransfer, inWrite, electionStorm, linkStorm, stall, lag, suspend],
     ],
   },

@@ -12,7 +12,8 @@ import { LIST, type QueueKind, SORTED_SET, STREAM } from './queue-kinds.ts';
 
 const WORKERS = 3;
 /** Timeouts of pops, in ms. */
-const TIMEOUTS: readonly number[] = [0, 0, 50, 200, 2000, 2000];
+const SHORTEST = 50;
+const TIMEOUTS: readonly number[] = [0, 0, SHORTEST, 200, 2000, 2000];
 /** Milliseconds after which a worker gives up a pop without a timeout, just before its connection would. */
 const LONGEST_WAIT = 7500;
 /** With `tcp-keepalive 1`, a dead machine is noticed after one idle second and ten of probes. */
@@ -47,10 +48,14 @@ class Worker {
     const gap = random.chance(0.3) ? 20 * random.float() : 0;
     let isOver = false;
     this.#run.tasks.spawn(() => this.#perhapsLeave(timeout, gap, () => isOver));
-    const [result] = await connection.send(gap > 0 ? [pop, ['PING']] : [pop], gap);
+    // Pops in a pipeline share an entry, as long as they need not wait.
+    const more = gap === 0 && timeout === SHORTEST ? random.below(4) : 0;
+    const pops = Array(1 + more).fill(pop);
+    const [result, ...later] = await connection.send(gap > 0 ? [pop, ['PING']] : pops, gap);
     isOver = true;
     if (this.#left !== null) connection.close();
     this.#record(queue, result, timeout);
+    for (const one of later.slice(0, more)) this.#record(queue, one, null);
   }
 
   async #perhapsLeave(timeout: number, earliest: number, isOver: () => boolean): Promise<void> {
@@ -69,7 +74,8 @@ class Worker {
     run.count(`workers gone by ${how}`);
   }
 
-  #record(queue: SingleQueue, result: Result, timeout: number): void {
+  /** `timeout` is null for a pop that has also waited for those before it. */
+  #record(queue: SingleQueue, result: Result, timeout: number | null): void {
     const { kind, start, error, value, silentSince } = result;
     const end = Math.min(result.end, this.#left?.at ?? result.end);
     if (kind === 'unknown') {
@@ -78,11 +84,10 @@ class Worker {
     }
     if (error !== '') return;
     queue.answered.push({ start, end });
-    if (value === null) checkWait(this.#run, result, timeout || Number.POSITIVE_INFINITY);
-    else {
+    if (value !== null) {
       queue.taken.push(this.#kind.jobIn(value));
       this.#run.count('jobs taken');
-    }
+    } else if (timeout !== null) checkWait(this.#run, result, timeout || Number.POSITIVE_INFINITY);
   }
 }
 

@@ -27,7 +27,12 @@ import { type Arrival, arrivalOf, checkRead } from './reads.ts';
 import { type Change, isBackground, Transactions } from './transactions.ts';
 
 const REFUSALS: readonly number[] = [NOT_LEADING, NOT_RUN, HANDED_BACK];
-const READ_STARTS: readonly string[] = ['prepare', 'prepareOnFollower', 'prepareStale'];
+const READ_STARTS: readonly string[] = [
+  'prepare',
+  'prepareEarly',
+  'prepareOnFollower',
+  'prepareStale',
+];
 
 export class Probes {
   readonly #run: Run;
@@ -165,13 +170,30 @@ export class Probes {
     const { reads } = node.server;
     const consensus = (): Consensus => this.#groups.get(node.group);
     const arrive = (session): Arrival => arrivalOf(this.#run, consensus(), node, session);
-    const check = (arrival: Arrival, { command, slot = -1, isFollowerRead = false }): void => {
-      const read = { ...arrival, node, command: command.name, slot, usesReadIndex: isFollowerRead };
+    /** For each read that has run ahead of its barrier, what was applied then. */
+    const ranAt = new WeakMap<object, number>();
+    const check = (arrival: Arrival, pending): void => {
+      const { command, slot = -1, isFollowerRead: usesReadIndex = false, earlyReply } = pending;
+      const applied = earlyReply === undefined ? node.replica.applied : ranAt.get(pending);
+      const isWrite = command.kind === 'write';
+      const read = {
+        ...arrival,
+        node,
+        command: command.name,
+        slot,
+        usesReadIndex,
+        applied,
+        isWrite,
+      };
       checkRead(this.#run, consensus(), this.#transactions, read);
     };
     const arrivals = new WeakMap<object, Arrival>();
     for (const name of READ_STARTS)
       before(reads, name, (pending) => arrivals.set(pending, arrive(pending.session)));
+    before(reads, 'answerWhenConfirmed', (pending) => ranAt.set(pending, node.replica.applied));
+    let isEarly = false;
+    before(reads, 'runEarly', () => (isEarly = true));
+    after(reads, 'runEarly', () => (isEarly = false));
     before(reads, 'runStale', (command, _request, session) => {
       if (session.readOnly) check(arrive(session), { command });
     });
@@ -179,8 +201,10 @@ export class Probes {
     reads.run = (pending, asView) => {
       const reply = run(pending, asView);
       const arrival = arrivals.get(pending);
-      if (arrival !== undefined && !isError(reply)) check(arrival, pending);
-      if (pending.command.name === PART_READ && reply[0] === 'ok')
+      if (isEarly) ranAt.set(pending, node.replica.applied);
+      else if (arrival !== undefined && !isError(reply)) check(arrival, pending);
+      const hasJustRun = pending.earlyReply === undefined;
+      if (pending.command.name === PART_READ && hasJustRun && reply[0] === 'ok')
         this.#transactions.checkUnchanged(node.group, node.replica.keyspace, pending.request);
       return reply;
     };

@@ -33,6 +33,10 @@ export interface Read extends Arrival {
   readonly slot: number;
   /** False on a leader, and for a read that has since gone to the leader. */
   readonly usesReadIndex: boolean;
+  /** The last entry that was applied when it ran, which may be before its reply is released. */
+  readonly applied: number;
+  /** It is a write that has changed nothing. No lease is proof enough for that. */
+  readonly isWrite: boolean;
 }
 
 export function arrivalOf(run: Run, consensus: Consensus, node: Node, session: Session): Arrival {
@@ -75,8 +79,10 @@ function lackOf(consensus: Consensus, transactions: Transactions, read: Read): s
     slot,
     since,
     proof,
+    applied,
+    isWrite,
   } = read;
-  const { raft, applied, keyspace, self } = replica;
+  const { raft, keyspace, self } = replica;
   const index = consensus.committedBefore(since);
   if (applied < index) return `the committed entry ${index}`;
   const id = slot < 0 ? undefined : transactions.unapplied(keyspace, slot, since);
@@ -84,7 +90,8 @@ function lackOf(consensus: Consensus, transactions: Transactions, read: Read): s
   if (proof === null) return null;
   const { at, ledTerm, hasLease, confirming } = proof;
   if (raft.termAt(applied) < ledTerm) return 'an entry of its own term';
-  if (!hasLease && !consensus.hasQuorumSince(at, replica, confirming)) return 'a quorum';
+  if ((isWrite || !hasLease) && !consensus.hasQuorumSince(at, replica, confirming))
+    return 'a quorum';
   if (!read.usesReadIndex) return null;
   const askedTerm = consensus.termAskedSince(at, self);
   if (askedTerm === Number.POSITIVE_INFINITY) return 'a read index that it has asked for since';

@@ -1,9 +1,11 @@
 /** Bugs in reads, waits, moves, transactions and witnesses. */
+
 import { asMonotonicMs } from '../../../../src/base/ids.ts';
 import { GroupFeed } from '../../../../src/features/replication/cluster/group-feed.ts';
 import { OutgoingKeys } from '../../../../src/features/sharding/moves/outgoing-keys.ts';
 import { ReadIndexes } from '../../../../src/replica/reads/read-indexes.ts';
 import { WitnessCompaction } from '../../../../src/replica/witness/compaction.ts';
+import { Reads } from '../../../../src/server/dispatch/reads.ts';
 import { Ledger } from '../../../../src/slots/commit/ledger.ts';
 import { SlotView } from '../../../../src/slots/slot-view.ts';
 import type { Listener, ListenerEvents, Network, World } from '../../../../src/world/world.ts';
@@ -117,6 +119,17 @@ export const SERVING_BUGS: Bugs = {
         clients: times(3, 'pipelines', 'readers'),
         steps: ['partition'],
         settings: { 'raft.follower-reads': 'yes' },
+      }),
+      /^history: stale/,
+    ],
+  },
+  /** A leader says that a write has nothing to do, without asking whether it still leads. */
+  'stale-nothing-to-do': {
+    method: [Reads, 'prepareEarly', () => {}],
+    caught: [
+      inScenario({
+        clients: times(4, 'conditional-writes'),
+        steps: times(4, 'isolation', 'partition'),
       }),
       /^history: stale/,
     ],
