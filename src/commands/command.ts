@@ -19,6 +19,7 @@ import type {
   NamedLogin,
   Postponed,
 } from './local.ts';
+import type { ScriptsInLog } from './scripting/programs.ts';
 import type { LocalGroups } from './slots/local-groups.ts';
 
 /** What a local command sees: its connection and its node. Implemented by the server. */
@@ -265,10 +266,7 @@ export interface ScriptNode {
   readonly mode: 'entry' | 'leader-read' | 'follower-read' | 'dry-run' | 'trial';
   /** The reply to a command such as INFO; undefined if the entry does not carry it. */
   answer(command: DataCommand | LocalCommand, args: Args, db: number): Reply | undefined;
-  /** The scripts that this leader is caching by entries that are not applied yet. */
-  readonly cache?:
-    | { inLog(hash: string): string | undefined; compiled(hash: string): void }
-    | undefined;
+  readonly cache?: ScriptsInLog | undefined;
 }
 
 /** Measures commands where they run. Only this node's statistics depend on it. */

@@ -311,3 +311,16 @@ t.test('a command may have millions of arguments, and leaves no memory behind', 
   t.ok(args.bounds.length < 20_000);
   t.end();
 });
+
+t.test('peek shows the complete commands that follow, and leaves them unread', async (t) => {
+  const parser = new CommandParser(DEFAULT_PARSER_LIMITS);
+  const args = new Args();
+  const peeked = () => Array.from(parser.peek(), (one) => one.strings().join(' '));
+  parser.push(
+    Buffer.from('*1\r\n$1\r\na\r\n*1\r\n$1\r\nb\r\n*2\r\n$1\r\nc\r\n$1\r\nd\r\n*2\r\n$1\r\ne'),
+  );
+  parser.next(args);
+  t.same([peeked(), peeked()], Array(2).fill(['b', 'c d']));
+  t.same([parser.next(args), args.strings(), peeked()], ['command', ['b'], ['c d']]);
+  t.same([parser.next(args), parser.next(args), peeked()], ['command', 'more', []]);
+});

@@ -100,6 +100,13 @@ const notedUses: ProgramMemo<true> = new ProgramMemo((keyspace, hash) => {
   return true;
 });
 
+/** The scripts of EVAL_RO that this leader is caching, by entries that are not applied yet. */
+export interface ScriptsInLog {
+  /** Returns the source, once the script has been {@link compiled}. */
+  inLog(hash: string): string | undefined;
+  compiled(hash: string): void;
+}
+
 /** What clients have run on this node while it followed, oldest first. No entry may look at it. */
 const followerScripts: WeakMap<Database, Map<string, string>> = new WeakMap();
 

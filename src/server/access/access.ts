@@ -105,7 +105,7 @@ export class Access implements LocalUsers {
   }
 
   /** Whether the commands inside this script or transaction must be checked one by one. */
-  restricts({ session, user }: PendingReply): boolean {
+  restricts({ session, user }: Pick<PendingReply, 'session' | 'user'>): boolean {
     if (user === '') return false;
     if (user === session.user && !session.isNode) return this.rights(session) !== null;
     return this.#users.get(user)?.isUnlimited !== true;

@@ -41,8 +41,15 @@ export class TrialHistory {
     return true;
   }
 
-  tried(form: number, isRead: boolean): void {
-    this.#misses[form] = isRead ? 0 : Math.min(MAX_MISSES, (this.#misses[form] as number) + 1);
+  /** A trial has found no change. */
+  hit(form: number): void {
+    this.#misses[form] = 0;
+  }
+
+  /** A trial has been in vain. One that took long counts once more for each of its milliseconds. */
+  missed(form: number, milliseconds: number): void {
+    const misses = (this.#misses[form] as number) + 1 + Math.floor(milliseconds);
+    this.#misses[form] = Math.min(MAX_MISSES, misses);
   }
 
   /** An entry that had no trial is about to be applied. `changes` is the dataset's count of them. */

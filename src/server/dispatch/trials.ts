@@ -68,8 +68,10 @@ export class Trials {
     }
     if (isError(request) || !this.#isAllowed(replica, session, task, command, request))
       return ENTRY;
+    const startedAt = this.#host.now();
     const result = this.#run(replica, session, { task, command, request, isLastResort });
-    this.history.tried(form, result.kind !== 'entry');
+    if (result.kind === 'entry') this.history.missed(form, this.#host.now() - startedAt);
+    else this.history.hit(form);
     return result;
   }
 
@@ -111,8 +113,9 @@ export class Trials {
     const now = replica.clock.read();
     // Like any read, it sees the dataset at the log's own time if no entry can make keys expire.
     const time = isLastResort && keyspace.hasDue(now) ? asUnixMs(0) : now;
-    const { db, user } = session;
-    const isRestricted = command.runsOthers === true && access.rights(session) !== null;
+    const { db } = session;
+    const user = session.isNode ? '' : session.user;
+    const isRestricted = command.runsOthers === true && access.restricts({ session, user });
     const read = { request, session, db, user, time, isRestricted };
     const isShort = facts.memory.refusal !== null;
     statistics.observer.enterNow(session, command, task.args);

@@ -8,6 +8,7 @@ import { RaftState } from '../../../../src/raft/state.ts';
 import { LogStore } from '../../../../src/replica/log-store.ts';
 import { Outcomes } from '../../../../src/replica/outcomes/outcomes.ts';
 import { ReadIndexes } from '../../../../src/replica/reads/read-indexes.ts';
+import { Reads } from '../../../../src/server/dispatch/reads.ts';
 import { Router } from '../../../../src/server/dispatch/router.ts';
 import { ClientQueue } from '../../../../src/server/proxy/client-queue.ts';
 import { Fates } from '../../../../src/server/proxy/fates.ts';
@@ -166,6 +167,11 @@ export const INVARIANT_BUGS: Bugs = {
   'no-barrier': {
     method: [Raft, 'readIndex', () => 0],
     caught: caught({ clients: ['readers'], groups: [5] }, 'reads without a quorum'),
+  },
+  /** A leader says that a write has nothing to do, without asking whether it still leads. */
+  'stale-nothing-to-do': {
+    method: [Reads, 'prepareEarly', () => {}],
+    caught: caught({ clients: ['conditional-writes'], groups: [5] }, 'reads without a quorum'),
   },
   'old-read-index': {
     method: [ReadIndexes, 'request', () => 0],

@@ -5,7 +5,7 @@ import { GroupFeed } from '../../../../src/features/replication/cluster/group-fe
 import { OutgoingKeys } from '../../../../src/features/sharding/moves/outgoing-keys.ts';
 import { ReadIndexes } from '../../../../src/replica/reads/read-indexes.ts';
 import { WitnessCompaction } from '../../../../src/replica/witness/compaction.ts';
-import { Reads } from '../../../../src/server/dispatch/reads.ts';
+import { Trials } from '../../../../src/server/dispatch/trials.ts';
 import { Ledger } from '../../../../src/slots/commit/ledger.ts';
 import { SlotView } from '../../../../src/slots/slot-view.ts';
 import type { Listener, ListenerEvents, Network, World } from '../../../../src/world/world.ts';
@@ -123,15 +123,24 @@ export const SERVING_BUGS: Bugs = {
       /^history: stale/,
     ],
   },
-  /** A leader says that a write has nothing to do, without asking whether it still leads. */
-  'stale-nothing-to-do': {
-    method: [Reads, 'prepareEarly', () => {}],
+  /** A write finds nothing to do in a dataset that still lacks the earlier writes of its pipeline. */
+  'trial-passes-own-write': {
+    method: [
+      Trials,
+      'attempt',
+      (attempt, replica, session, ...rest) => {
+        const { lastWrite } = session;
+        session.lastWrite = 0;
+        Object.defineProperty(session, 'pending', { value: 0, configurable: true });
+        const result = attempt(replica, session, ...rest);
+        Reflect.deleteProperty(session, 'pending');
+        session.lastWrite = lastWrite;
+        return result;
+      },
+    ],
     caught: [
-      inScenario({
-        clients: times(4, 'conditional-writes'),
-        steps: times(4, 'isolation', 'partition'),
-      }),
-      /^history: stale/,
+      inScenario({ clients: times(3, 'conditional-writes'), steps: times(4, 'status') }),
+      /^history: out of order/,
     ],
   },
   /** The deciding group denies a commit when it is asked. */
