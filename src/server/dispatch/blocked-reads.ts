@@ -137,8 +137,7 @@ export class BlockedReads {
       if (waiter === undefined) break;
       const pending = this.#remove(replica, waiter);
       // Only a new barrier shows that no other leader has had an element for it meanwhile.
-      const args = decodeCommand(pending.sent as Buffer);
-      reads.prepareEarly(pending, waiter.command, args);
+      reads.renewBarrier(replica, pending);
       reads.answerWhenConfirmed(pending, this.#counted(pending, false));
     }
     this.#arm(replica);

@@ -201,7 +201,7 @@ export class Dispatcher {
         break;
       case 'bounce':
         // It is counted when it comes again.
-        this.#host.statistics.commands--;
+        if (lastWait(session) === undefined) this.#host.statistics.commands--;
         session.remote?.bounce();
         break;
       case 'close':

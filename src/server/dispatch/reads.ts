@@ -101,10 +101,16 @@ export class Reads {
     return (this.#attached ?? fail('only a node with a dataset reads')).runner;
   }
 
-  #takeBarrier(replica: Replica, pending: PendingReply, how: Settings['raftQuorumReads']): void {
+  /** `hasArrived`: the command has just come, so its sender may have confirmed this leader. */
+  #takeBarrier(
+    replica: Replica,
+    pending: PendingReply,
+    how: Settings['raftQuorumReads'],
+    hasArrived = true,
+  ): void {
     const quorum = how !== 'no';
     const isConfirmed =
-      pending.session.remote?.confirmsLeader === true ||
+      (hasArrived && pending.session.remote?.confirmsLeader === true) ||
       (how === 'lease' && replica.liveness.lease.isHeld);
     if (isConfirmed || !quorum) {
       const time = replica.clock.read();
@@ -161,6 +167,11 @@ export class Reads {
     const how = command.kind === 'write' ? 'yes' : this.#host.settings.raftQuorumReads;
     this.#takeBarrier(this.#attached.replica, pending, how);
     pending.route = routeOf(command, args, pending.request);
+  }
+
+  /** Gives a read that has waited for long another barrier. */
+  renewBarrier(replica: Replica, pending: PendingReply): void {
+    this.#takeBarrier(replica, pending, this.#host.settings.raftQuorumReads, false);
   }
 
   /** Whether the session's waiting reads could all run now, but for their barriers. */

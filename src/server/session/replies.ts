@@ -146,9 +146,8 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
     return this.hasWaitingRead && this.#queue.lastReadsExceed(limit, costOf);
   }
 
-  /** The commands behind the last one that has run early, in order. */
   behindEarlyReply(): Pending[] {
-    return this.#queue.tailAfter(({ earlyReply }) => earlyReply !== undefined);
+    return this.#queue.behindEarlyReply();
   }
 
   waitingReads(): Pending[] {

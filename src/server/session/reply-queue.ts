@@ -7,6 +7,7 @@ const MAX_COMMANDS_BETWEEN = 1024;
 interface Queued {
   order: number;
   readonly state: number;
+  readonly earlyReply?: unknown;
 }
 
 /** A session's unanswered commands, numbered from 1 without gaps, and the waiting reads among them. */
@@ -51,22 +52,22 @@ export class ReplyQueue<T extends Queued> {
     return undefined;
   }
 
-  /** Whether the waiting reads behind the last write cost more than `limit` together. */
+  /** Whether the reads that have yet to run behind the last write cost more than `limit` together. */
   lastReadsExceed(limit: number, costOf: (read: T) => number): boolean {
     let cost = 0;
     for (let i = this.length - 1; i >= 0 && cost <= limit; i--) {
       const command = this.#queue.at(i);
-      if (command.state === REPLY_OF_WRITE) break;
+      if (command.state === REPLY_OF_WRITE || command.earlyReply !== undefined) break;
       // Other commands count too, so that a series of refused writes does not keep searching the queue.
       cost += isRead(command) ? costOf(command) : limit / MAX_COMMANDS_BETWEEN;
     }
     return cost > limit;
   }
 
-  /** The commands behind the last one for which `isLast` holds, or all if there is none. */
-  tailAfter(isLast: (command: T) => boolean): T[] {
+  /** The commands behind the last one that has run early, or all if there is none. */
+  behindEarlyReply(): T[] {
     const tail: T[] = [];
-    for (let i = this.length - 1; i >= 0 && !isLast(this.#queue.at(i)); i--)
+    for (let i = this.length - 1; i >= 0 && this.#queue.at(i).earlyReply === undefined; i--)
       tail.push(this.#queue.at(i));
     return tail.reverse();
   }

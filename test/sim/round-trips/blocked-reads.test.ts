@@ -95,3 +95,13 @@ t.test('a leader that is cut off neither times a reader out nor resolves its $',
   g.writer.call(...add('3-1'));
   t.same(late.next(), entry('3-1'));
 });
+
+t.test("a follower's reader is not timed out on the strength of its arrival", async (t) => {
+  const g = waiting(7, 300);
+  const { network } = g.cluster.simulation;
+  for (const { machine } of g.followers) network.cut(machine.name, g.leader.machine.name);
+  g.pass(500);
+  t.same(g.readers[1].heard, []);
+  network.healAll();
+  t.strictSame(g.readers[1].next(), null);
+});
