@@ -2,6 +2,7 @@ import { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
 import type { Args } from '../../resp/args.ts';
 import { parseDouble, parseInteger } from '../../resp/numbers.ts';
 import { DoubleReply, ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { NOT_A_FLOAT, SYNTAX_ERROR } from '../errors.ts';
 import { scores } from '../feed/number-effects.ts';
@@ -57,14 +58,13 @@ function parseZadd(args: Args, isZincrby: boolean): AddRequest | ErrorReply {
   if (nx && xx) return CONDITIONS_CLASH;
   if ((gt && nx) || (lt && nx) || (gt && lt)) return DIRECTIONS_CLASH;
   if (increment && words > 2) return SEVERAL_INCREMENTS;
-  const members: string[] = [];
-  const scores: number[] = [];
-  for (; at < args.count; at += 2) {
-    const score = readScore(args, at);
+  const scores = new Array<number>(words / 2);
+  for (let i = 0; i < scores.length; i++) {
+    const score = readScore(args, at + 2 * i);
     if (score === undefined) return NOT_A_FLOAT;
-    scores.push(score);
-    members.push(args.string(at + 1));
+    scores[i] = score;
   }
+  const members = readStrings(args, at + 1, 2);
   const condition = nx ? 'if-absent' : xx ? 'if-present' : 'always';
   const direction = gt ? 'up' : lt ? 'down' : 'any';
   const options: AddOptions = { condition, direction, countChanges: ch, increment };

@@ -118,8 +118,7 @@ export function insertInto(
 ): Leaf | Branch | undefined {
   if (node instanceof Leaf) {
     const at = placeIn(node, score, member);
-    insertAt(node.scores, at, score);
-    insertAt(node.members, at, member);
+    insertPair(node, at, score, member);
     if (node.members.length <= NODE_ITEMS) return undefined;
     // Pairs that arrive in order fill leaves completely.
     const atEnd = node.next === undefined && at === NODE_ITEMS;
@@ -132,10 +131,9 @@ export function insertInto(
   if (sibling === undefined) return undefined;
   const size = sizeOf(sibling);
   node.sizes[i] = (node.sizes[i] as number) - size;
-  insertAt(node.children, i + 1, sibling);
-  insertAt(node.sizes, i + 1, size);
-  insertAt(node.scores, i + 1, sibling.scores[0] as number);
-  insertAt(node.members, i + 1, sibling.members[0] as string);
+  node.children.splice(i + 1, 0, sibling);
+  node.sizes.splice(i + 1, 0, size);
+  insertPair(node, i + 1, sibling.scores[0] as number, sibling.members[0] as string);
   return node.children.length <= NODE_ITEMS ? undefined : splitBranch(node);
 }
 
@@ -190,9 +188,7 @@ function splitBranch(branch: Branch): Branch {
 /** Removes an existing pair under a node, which may be left with few items, or none. */
 export function removeFrom(node: Leaf | Branch, score: number, member: string): void {
   if (node instanceof Leaf) {
-    const at = placeIn(node, score, member);
-    removeAt(node.scores, at);
-    removeAt(node.members, at);
+    removePair(node, placeIn(node, score, member));
     return;
   }
   const i = childFor(node, score, member);
@@ -206,8 +202,12 @@ export function removeFrom(node: Leaf | Branch, score: number, member: string): 
 export function removeRun(node: Leaf | Branch, rank: number, count: number): number {
   if (node instanceof Leaf) {
     const removed = Math.min(count, node.members.length - rank);
-    removeSeveral(node.scores, rank, removed);
-    removeSeveral(node.members, rank, removed);
+    if (removed === 1) {
+      removePair(node, rank);
+    } else {
+      node.scores.splice(rank, removed);
+      node.members.splice(rank, removed);
+    }
     return removed;
   }
   let i = 0;
@@ -244,37 +244,39 @@ function merge(branch: Branch, i: number): void {
     // The pair of a branch's first child is one level up.
     right.scores[0] = branch.scores[i + 1] as number;
     right.members[0] = branch.members[i + 1] as string;
-    append(left.children, right.children);
-    append(left.sizes, right.sizes);
+    left.children.push(...right.children);
+    left.sizes.push(...right.sizes);
   } else if (left instanceof Leaf && right instanceof Leaf) {
     left.next = right.next;
   }
-  append(left.scores, right.scores);
-  append(left.members, right.members);
+  left.scores.push(...right.scores);
+  left.members.push(...right.members);
   branch.sizes[i] = (branch.sizes[i] as number) + (branch.sizes[i + 1] as number);
-  removeAt(branch.children, i + 1);
-  removeAt(branch.sizes, i + 1);
-  removeAt(branch.scores, i + 1);
-  removeAt(branch.members, i + 1);
+  branch.children.splice(i + 1, 1);
+  branch.sizes.splice(i + 1, 1);
+  removePair(branch, i + 1);
 }
 
-/** `splice` creates an array of what it removes, and takes three times as long. */
-function insertAt<T>(items: T[], at: number, item: T): void {
-  items.push(item);
-  for (let i = items.length - 1; i > at; i--) items[i] = items[i - 1] as T;
-  items[at] = item;
+/**
+ * `splice` creates an array of what it removes, and takes three times as long. A helper for any kind of array
+ * would not do either: once it has seen strings, V8 makes an object of each score.
+ */
+function insertPair({ scores, members }: Node, at: number, score: number, member: string): void {
+  scores.push(score);
+  members.push(member);
+  for (let i = members.length - 1; i > at; i--) {
+    scores[i] = scores[i - 1] as number;
+    members[i] = members[i - 1] as string;
+  }
+  scores[at] = score;
+  members[at] = member;
 }
 
-function removeAt<T>(items: T[], at: number): void {
-  for (let i = at + 1; i < items.length; i++) items[i - 1] = items[i] as T;
-  items.pop();
-}
-
-function removeSeveral<T>(items: T[], at: number, count: number): void {
-  if (count === 1) removeAt(items, at);
-  else items.splice(at, count);
-}
-
-function append<T>(items: T[], more: readonly T[]): void {
-  for (const item of more) items.push(item);
+function removePair({ scores, members }: Node, at: number): void {
+  for (let i = at + 1; i < members.length; i++) {
+    scores[i - 1] = scores[i] as number;
+    members[i - 1] = members[i] as string;
+  }
+  scores.pop();
+  members.pop();
 }
