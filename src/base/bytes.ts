@@ -5,7 +5,7 @@ const LOOP_CHARS = 16;
 const LOOP_BYTES = 256;
 
 /** The latin1 methods are spelled out, because programs that import the package do not see `buffer.d.ts`. */
-interface BufferMethods extends Pick<Buffer, 'readDoubleLE' | 'writeDoubleLE'> {
+interface BufferMethods extends Pick<Buffer, 'readDoubleLE' | 'writeDoubleLE' | 'set'> {
   latin1Slice(start: number, end: number): string;
   latin1Write(text: string, offset: number, length: number): number;
 }

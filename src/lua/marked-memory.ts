@@ -1,11 +1,14 @@
+import { BUFFER_METHODS } from '../base/bytes.ts';
 import { CARD_BITS, CARD_MARKS, HEAP_END } from './binary/layout.ts';
 import type { MeteredLua } from './metered-lua.ts';
 
 const CARD_BYTES: number = 1 << CARD_BITS;
 /** A store marks the card of its first byte, so each card is copied with so many bytes of the next. */
 const OVERLAP_BYTES = 8;
-/** Most scripts change fewer cards. */
+/** Most scripts change fewer runs of neighbouring cards. */
 const MAX_VIEWS = 100;
+/** Later calls copy a run whole, however little of it they change. */
+const MAX_RUN_CARDS = 8;
 const VIEW_BYTES = 120;
 /** Together, images of programs take no more than this. */
 const MAX_IMAGE_BYTES: number = 32 * 1024 * 1024;
@@ -23,8 +26,8 @@ interface State {
   readonly pieces: readonly Piece[];
   /** The first card beyond the heap. */
   readonly end: number;
-  /** Views of the cards that have been put back so far. */
-  readonly cards: Map<number, Uint8Array>;
+  /** The runs of cards that have been put back so far, by their first card. */
+  readonly runs: Map<number, Piece>;
 }
 
 interface Image<Facts> extends State {
@@ -60,7 +63,7 @@ export class MarkedMemory<Facts> {
     this.#stackTop = x.stackSave();
     this.#low = this.#copy(0, cardsFor(x.emscripten_stack_get_end()));
     this.#high = this.#copy(x.emscripten_stack_get_base() >> CARD_BITS, this.#heapEnd());
-    this.#first = { pieces: [], end: this.#high.end, cards: new Map() };
+    this.#first = { pieces: [], end: this.#high.end, runs: new Map() };
     this.#current = this.#first;
   }
 
@@ -92,7 +95,7 @@ export class MarkedMemory<Facts> {
       this.#imageBytes = 0;
     }
     this.#imageBytes += bytes - (this.#images.get(source)?.bytes ?? 0);
-    this.#images.set(source, { name, facts, pieces, end, cards: new Map(), bytes });
+    this.#images.set(source, { name, facts, pieces, end, runs: new Map(), bytes });
   }
 
   #goBack(state: State): void {
@@ -118,20 +121,32 @@ export class MarkedMemory<Facts> {
       // Four marks at a time.
       if (words[(CARD_MARKS + card) >> 2] === 0) card |= 3;
       else if (memory[CARD_MARKS + card] !== 0) {
-        memory[CARD_MARKS + card] = 0;
-        memory.set(state.cards.get(card) ?? this.#viewOf(state, card), card << CARD_BITS);
+        // A known run may include cards without a mark, which the copy leaves as they are.
+        const run = state.runs.get(card) ?? this.#markedRun(state, card, end);
+        setMarks(memory, 0, card, run.end);
+        BUFFER_METHODS.set.call(memory, run.bytes, card << CARD_BITS);
       }
     }
   }
 
-  #viewOf(state: State, card: number): Uint8Array {
-    const { first, bytes } =
-      state.pieces.find((piece) => piece.first <= card && card < piece.end) ??
-      (card < this.#low.end ? this.#low : this.#high);
-    const start = (card - first) << CARD_BITS;
-    const view = bytes.subarray(start, start + CARD_BYTES + OVERLAP_BYTES);
-    if (state.cards.size < MAX_VIEWS) state.cards.set(card, view);
-    return view;
+  /** The marked cards from `first` on, as far as one piece has them, as they are in this state. */
+  #markedRun(state: State, first: number, limit: number): Piece {
+    const { memory } = this.#lua;
+    const piece = this.#pieceOf(state, first);
+    const most = Math.min(first + MAX_RUN_CARDS, limit);
+    let end = first + 1;
+    while (end < most && memory[CARD_MARKS + end] !== 0 && this.#pieceOf(state, end) === piece)
+      end++;
+    const start = (first - piece.first) << CARD_BITS;
+    const bytes = piece.bytes.subarray(start, start + ((end - first) << CARD_BITS) + OVERLAP_BYTES);
+    const run = { first, end, bytes };
+    if (state.runs.size < MAX_VIEWS) state.runs.set(first, run);
+    return run;
+  }
+
+  #pieceOf({ pieces }: State, card: number): Piece {
+    const own = pieces.find(({ first, end }) => first <= card && card < end);
+    return own ?? (card < this.#low.end ? this.#low : this.#high);
   }
 
   #heapEnd(): number {
