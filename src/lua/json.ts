@@ -39,6 +39,14 @@ const FIRST_OUTPUT: Uint8Array = new Uint8Array(65_536);
 /** Lua could not hold a longer text, as it needs it twice for a moment. */
 const MAX_OUTPUT_BYTES: number = 128 * 1024 * 1024;
 
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const COLON = 0x3a;
+const OPEN_ARRAY = 0x5b;
+const CLOSE_ARRAY = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
+
 const PUNCTUATION = '\0,:{}[]';
 const TOKENS: readonly string[] =
   'T_END T_COMMA T_COLON T_OBJ_BEGIN T_OBJ_END T_ARR_BEGIN T_ARR_END'.split(' ');
@@ -120,7 +128,7 @@ class Encoder {
     this.#outer.push(this.#items, this.#begun);
     this.#items = isMarked ? lua.length(-1) : this.#countItems();
     this.#begun = 0;
-    this.#ascii(this.#items > 0 ? '[' : '{');
+    this.#byte(this.#items > 0 ? OPEN_ARRAY : OPEN_OBJECT);
     // The key before the first one.
     if (this.#items === 0) lua.push(null);
   }
@@ -158,12 +166,12 @@ class Encoder {
     while (this.#outer.length > 0) {
       const isArray = this.#items > 0;
       if (isArray ? this.#begun < this.#items : lua.next(-2)) {
-        if (this.#begun++ > 0) this.#ascii(',');
+        if (this.#begun++ > 0) this.#byte(COMMA);
         if (isArray) lua.getIndex(-1, this.#begun);
         else this.#key();
         return true;
       }
-      this.#ascii(isArray ? ']' : '}');
+      this.#byte(isArray ? CLOSE_ARRAY : CLOSE_OBJECT);
       lua.pop();
       this.#begun = this.#outer.pop() as number;
       this.#items = this.#outer.pop() as number;
@@ -176,13 +184,13 @@ class Encoder {
     const type = lua.type(-2);
     if (type === LUA_STRING) this.#text(-2);
     else if (type === LUA_NUMBER) {
-      this.#ascii('"');
+      this.#byte(QUOTE);
       this.#number(lua.number(-2));
-      this.#ascii('"');
+      this.#byte(QUOTE);
     } else {
       lua.fail(`Cannot serialise ${TYPE_NAMES[type]}: table key must be a number or string`);
     }
-    this.#ascii(':');
+    this.#byte(COLON);
   }
 
   #number(value: number): void {
@@ -199,7 +207,7 @@ class Encoder {
     const start = this.#lua.textStart(index);
     const end = start + this.#lua.length(index);
     this.#lua.work((end - start) * this.#lua.prices.jsonByte);
-    this.#ascii('"');
+    this.#byte(QUOTE);
     this.#makeRoom(end - start);
     const memory = this.#memory;
     for (let i = start; i < end; i++) {
@@ -211,7 +219,12 @@ class Encoder {
         this.#makeRoom(end - i);
       }
     }
-    this.#ascii('"');
+    this.#byte(QUOTE);
+  }
+
+  #byte(byte: number): void {
+    this.#makeRoom(1);
+    this.#output[this.#size++] = byte;
   }
 
   #ascii(text: string): void {
@@ -220,8 +233,10 @@ class Encoder {
   }
 
   #makeRoom(bytes: number): void {
-    const needed = this.#size + bytes;
-    if (needed <= this.#output.length) return;
+    if (this.#size + bytes > this.#output.length) this.#grow(this.#size + bytes);
+  }
+
+  #grow(needed: number): void {
     if (needed > MAX_OUTPUT_BYTES) this.#lua.fail('not enough memory');
     const larger = new Uint8Array(needed * 2);
     larger.set(this.#output.subarray(0, this.#size));
