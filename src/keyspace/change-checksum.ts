@@ -1,4 +1,4 @@
-import type { Value } from './value.ts';
+import { isString, type Value } from './value.ts';
 
 /** About this many bytes are sampled. A value needs few: it comes from the log or a script's argument. */
 const VALUE_BYTES = 8;
@@ -60,7 +60,7 @@ export function hashOfValue(value: Value): number {
   if (typeof value === 'string') return hashOfString(value);
   if (typeof value === 'number') return hashOfNumber(value);
   if (typeof value === 'bigint') return hashOfString(String(value));
-  return 'size' in value ? value.size : value.length;
+  return isString(value) ? value.length : value.size;
 }
 
 function hashOfString(text: string): number {

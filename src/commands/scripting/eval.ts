@@ -38,8 +38,8 @@ export function readCall(args: Args): Call | ErrorReply {
   if (isError(count)) return count;
   if (count > args.count - 3) return TOO_MANY_KEYS;
   if (count < 0) return NEGATIVE_KEYS;
-  const keys: string[] = [];
-  for (let i = 0; i < count; i++) keys.push(args.string(3 + i));
+  const keys = new Array<string>(count);
+  for (let i = 0; i < count; i++) keys[i] = args.string(3 + i);
   return { keys, args: readStrings(args, 3 + count) };
 }
 

@@ -58,15 +58,18 @@ export class FlatFields implements FieldStore {
 
   /** Whether a linear search is still cheap. Only for the encoding `hashtable`. */
   get isHandy(): boolean {
-    return (
-      this.count <= MAX_FLAT_FIELDS && this.#items.every((item, i) => i % 2 === 1 || isShort(item))
-    );
+    const { count } = this;
+    if (count > MAX_FLAT_FIELDS) return false;
+    for (let at = 0; at < count; at++) if (!isShort(this.field(at))) return false;
+    return true;
   }
 
   find(field: string): number {
     const items = this.#items;
     for (let i = 0; i < items.length; i += 2) {
-      if (items[i] === field) return i >>> 1;
+      const name = items[i] as string;
+      // Comparing strings is a call, and comparing their lengths is not.
+      if (name.length === field.length && name === field) return i >>> 1;
     }
     return -1;
   }

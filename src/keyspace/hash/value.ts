@@ -266,7 +266,9 @@ export class HashValue implements Collection {
     if (pairs.length > 2) {
       const created = this.#merge(pairs, limits);
       if (created !== -1) return created;
-      if (pairs.length > 2 * limits.hashMaxListpackEntries) this.raiseTo('hashtable');
+      // A hash that will be a table becomes one first, so that no field is packed in vain.
+      const isLong = pairs.some((item) => item.length > limits.hashMaxListpackValue);
+      if (isLong || pairs.length > 2 * limits.hashMaxListpackEntries) this.raiseTo('hashtable');
     }
     let created = 0;
     for (let i = 0; i < pairs.length; i += 2) {
