@@ -27,7 +27,7 @@ FROM ?= fa3060e2
 BENCH ?= resp commands keyspace-memory sim cluster proxy families memory datasets disk latency calls jobs etcd
 # All programs in bench/ but two; the others named here are modules and the chart.
 OTHER_BENCH = $(filter-out budget disk chart,$(basename $(notdir $(wildcard bench/*.ts))))
-SMALL_BENCH := KEYS=20000 ROUNDS=1 TURNS=1 KILLS=1 TIME=5 DURATION=2 MEGABYTES=5 MB=5 CONSUMERS=100 CONNECTIONS=200 GROUPS='1 2'
+SMALL_BENCH := KEYS=20000 ROUNDS=1 TURNS=1 KILLS=1 TIME=5 CALLS=100 DURATION=2 MEGABYTES=5 MB=5 CONSUMERS=100 CONNECTIONS=200 GROUPS='1 2'
 FUZZ := $(addprefix keyspace/json/,parse select regex encodings/load) commands/json/draft commands/json/define \
   resp/fuzz redis-files/import server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential \
   $(addprefix search/query/,search parser scoring patterns/patterns)

@@ -3,9 +3,10 @@ import path from 'node:path';
 import { inCheckout, ROOT } from '../test/checkout.ts';
 import { skipWithoutRedis8 } from '../test/support/redis-8.ts';
 import { meetsBar, type Ratio, recordRatios } from './compare/ratios.ts';
-import { countFrom } from './compare/sides.ts';
+import { countFrom, listFrom } from './compare/sides.ts';
 import { median } from './kit/statistics.ts';
 import { measureLater, measureStart } from './latency/parts.ts';
+import { inRounds } from './latency/rounds.ts';
 import { Run, rounded } from './latency/run.ts';
 import { balsaSubjects, REDIS, type Subject } from './latency/subjects.ts';
 import { measureTimeline, type Series } from './latency/timeline.ts';
@@ -19,7 +20,6 @@ import { drawTimeline } from './latency/timeline-chart.ts';
 const ALL_PARTS = ['first', 'failover', 'later', 'timeline'];
 const PARTS: string[] = listFrom('PARTS', ALL_PARTS);
 const MEGABYTES: number[] = listFrom('MEGABYTES', ['100', '1000']).map(Number);
-const ROUNDS: number = countFrom('ROUNDS', 5);
 const TIME: number = countFrom('TIME', 60);
 const KILL_AT: number = countFrom('KILL_AT', Math.ceil((4 * TIME) / 3));
 /** The mix fills the log in about two minutes, so by default every node takes a snapshot in this time. */
@@ -28,24 +28,6 @@ const PHASE: number = countFrom('PHASE', Math.ceil(TIME / 3));
 const CLIENT_WARM_UP_SECONDS = 3;
 const BESIDE_REDIS = "p99 of the web mix, as a multiple of Redis's";
 const BESIDE_BEFORE = 'p99 after an election, as a multiple of that before';
-
-function listFrom(name: string, usual: string[]): string[] {
-  return process.env[name]?.match(/[^\s,]+/g) ?? usual;
-}
-
-/** Measures each subject once in every round, and reverses their order between rounds. */
-async function inRounds<T>(
-  subjects: readonly Subject[],
-  measure: (subject: Subject) => Promise<T>,
-): Promise<T[][]> {
-  const runs = subjects.map((subject) => ({ subject, results: [] as T[] }));
-  for (let round = 0; round < ROUNDS; round++) {
-    console.log(`-- round ${round + 1} of ${ROUNDS}`);
-    for (const { subject, results } of round % 2 === 0 ? runs : runs.toReversed())
-      results.push(await measure(subject));
-  }
-  return runs.map(({ results }) => results);
-}
 
 function conclude(
   group: string,

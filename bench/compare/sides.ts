@@ -24,6 +24,11 @@ export function countFrom(name: string, usual: number): number {
   throw new Error(`${name}=${process.env[name]} is not a positive integer`);
 }
 
+/** A list from the environment, separated by spaces or commas. */
+export function listFrom(name: string, usual: string[]): string[] {
+  return process.env[name]?.match(/[^\s,]+/g) ?? usual;
+}
+
 export interface Cost {
   readonly seconds: number;
   /** CPU time in µs: of the leader, the mean of the other nodes, and of this process. */
@@ -69,13 +74,19 @@ export async function syncedRedis(more: readonly string[] = []): Promise<Side> {
   return { port, pids: [redis.pid], stop: () => redis.stop() };
 }
 
-/** A balsa cluster with its default settings, and OPTIONS='more options of the nodes'. */
-export async function syncedBalsa(
-  nodes: number,
-  program?: string,
-): Promise<Side & { readonly cluster: RealCluster }> {
-  const options = (process.env['OPTIONS'] ?? '').split(' ').filter((word) => word !== '');
-  const cluster = await RealCluster.start(nodes, options, null, program);
+export type ClusterSide = Side & { readonly cluster: RealCluster };
+
+/** OPTIONS='more options of the nodes'. */
+export function nodeOptions(): string[] {
+  return (process.env['OPTIONS'] ?? '').split(' ').filter((word) => word !== '');
+}
+
+/** A balsa cluster with its default settings, and the {@link nodeOptions}. */
+export async function syncedBalsa(nodes: number, program?: string): Promise<ClusterSide> {
+  return sideOf(await RealCluster.start(nodes, nodeOptions(), null, program));
+}
+
+export async function sideOf(cluster: RealCluster): Promise<ClusterSide> {
   const leader = await cluster.leader();
   const all = [leader, ...cluster.nodes.filter((node) => node !== leader)];
   return {

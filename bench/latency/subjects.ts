@@ -4,7 +4,13 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type RealCluster, ROOT } from '../../test/support/real-cluster.ts';
 import { RespClient } from '../../test/support/resp-client.ts';
-import { countFrom, type Side, syncedBalsa, syncedRedis } from '../compare/sides.ts';
+import {
+  type ClusterSide,
+  countFrom,
+  type Side,
+  syncedBalsa,
+  syncedRedis,
+} from '../compare/sides.ts';
 
 const POLL_MS = 10;
 const MAX_POLLS = 3000;
@@ -57,10 +63,16 @@ async function findLeader(cluster: RealCluster): Promise<number> {
   return port;
 }
 
-async function startBalsa(program: string, searchPath: string): Promise<Servers> {
+type StartCluster = (nodes: number, program: string) => Promise<ClusterSide>;
+
+async function startBalsa(
+  program: string,
+  searchPath: string,
+  start: StartCluster,
+): Promise<Servers> {
   // bin/balsa-server runs the first `node` on the PATH, also when a node is restarted.
   process.env['PATH'] = searchPath;
-  const side = await syncedBalsa(countFrom('NODES', 3), program);
+  const side = await start(countFrom('NODES', 3), program);
   const { nodes } = side.cluster;
   return {
     ...side,
@@ -77,7 +89,11 @@ async function startBalsa(program: string, searchPath: string): Promise<Servers>
 }
 
 /** Each of these built checkouts on each of these `node` programs. */
-export function balsaSubjects(builds: readonly string[], runtimes: readonly string[]): Subject[] {
+export function balsaSubjects(
+  builds: readonly string[],
+  runtimes: readonly string[],
+  start: StartCluster = syncedBalsa,
+): Subject[] {
   return builds.flatMap((build) => {
     const program = path.resolve(build, 'bin/balsa-server');
     if (!existsSync(program))
@@ -91,7 +107,7 @@ export function balsaSubjects(builds: readonly string[], runtimes: readonly stri
         path.dirname(ask('process.execPath')) + path.delimiter + process.env['PATH'];
       return {
         name: `${label} on Node ${Number.parseInt(ask('process.versions.node'), 10)}`,
-        start: () => startBalsa(program, searchPath),
+        start: () => startBalsa(program, searchPath, start),
       };
     });
   });

@@ -100,7 +100,8 @@ export class RealCluster {
     const cluster = new RealCluster([], temporaryFolder('cluster'));
     cluster.#program = program;
     try {
-      await cluster.#form(size, extra, password);
+      await cluster.#launch(size, extra, password);
+      await cluster.form();
     } catch (error) {
       await cluster.stop();
       throw error;
@@ -120,14 +121,14 @@ export class RealCluster {
     await Promise.all(this.nodes.map((node) => node.start()));
   }
 
-  async #form(size: number, extra: readonly string[], password: string | null): Promise<void> {
-    await this.#launch(size, extra, password);
+  /** Makes one cluster of the nodes, which run and belong to none yet. */
+  async form(): Promise<void> {
     const [first, ...others] = this.nodes;
     await first?.call('RAFT.CLUSTER', 'INIT');
     for (const node of others) {
       await node.call('RAFT.CLUSTER', 'JOIN', `127.0.0.1:${first?.port}`);
     }
-    await this.voting(size);
+    await this.voting(this.nodes.length);
     await this.converged();
   }
 
