@@ -2,7 +2,7 @@
  * What a node costs before it has work: its start, its first script, and waiting with idle connections.
  * `PARTS='start idle'` selects, and `CLIENTS='plain subscribed blocked'` says what the connections do.
  * They go to a follower, whose leader then has a session for most of them too, or with `AT=leader` to that.
- * `ROUNDS=5 DURATION=10` gives steadier figures.
+ * `ROUNDS=5 DURATION=10 SETTLE=60` gives steadier figures.
  */
 import { rmSync } from 'node:fs';
 import path from 'node:path';
@@ -25,8 +25,8 @@ const PARTS = (process.env['PARTS'] ?? 'start idle').split(' ');
 const CLIENTS = (process.env['CLIENTS'] ?? 'plain subscribed blocked').split(' ');
 const CONNECTIONS = Number(process.env['CONNECTIONS'] ?? 10_000);
 const IDLE_MS = 1000 * Number(process.env['DURATION'] ?? 2);
-/** For the compiler's and the collector's threads to finish. */
-const SETTLE_MS = 1000;
+/** For the nodes to become idle. The compiler's and the collector's threads have work for about a minute. */
+const SETTLE_MS = 1000 * Number(process.env['SETTLE'] ?? 4);
 const START_TIMEOUT_MS = 30_000;
 const CONNECTING_AT_ONCE = 200;
 

@@ -17,7 +17,7 @@ interface Call {
   readonly name: string;
   readonly words: readonly string[];
   readonly writes?: boolean;
-  /** For a command that could write but changes nothing: the name of the read that it should be as quick as. */
+  /** For a command that could write but changes nothing: the read that it should be as quick as. */
   readonly like?: string;
 }
 
@@ -74,7 +74,7 @@ async function lastIndex(client: RespClient): Promise<number> {
   return Number((await client.info('raft_log'))['raft_current_index'] ?? 0);
 }
 
-/** Times `count` of each call on new servers, and again once they are warm. A Redis at `echo` answers PINGs. */
+/** Times `count` of each call on new servers, first cold and then warm. A Redis at `echo` answers PINGs. */
 export async function measureOneClient(
   subject: Subject,
   count: number,

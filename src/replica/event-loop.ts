@@ -14,6 +14,7 @@ import type { CommitCallbacks } from './commit-callbacks.ts';
 import type { DivergenceDetector } from './divergence/detector.ts';
 import type { Repair } from './divergence/repair.ts';
 import type { FeatureLevels } from './feature-levels.ts';
+import type { Idleness } from './idle/idleness.ts';
 import type { Leadership } from './leadership.ts';
 import type { Liveness } from './liveness.ts';
 import type { LogClock } from './log-clock.ts';
@@ -44,6 +45,7 @@ interface ReplicaParts {
   readonly keyspace: Keyspace;
   readonly settings: ReplicaSettings;
   readonly turns: Turns;
+  readonly idleness: Idleness;
   readonly appender: Appender;
   readonly waiters: Waiters;
   readonly readIndexes: ReadIndexes;
@@ -119,6 +121,15 @@ export class EventLoop {
     return now;
   }
 
+  /** Returns whether this node is idle. If so, these calls show instead of its turns that it runs. */
+  pollIdleness(): boolean {
+    const { idleness, turns } = this.#replica;
+    const wasIdle = idleness.isIdle;
+    idleness.poll(wasIdle ? this.wake() : this.#setup.world.clock.monotonic(), this.#periodicAt);
+    if (wasIdle && !idleness.isIdle) turns.requestChores();
+    return idleness.isIdle;
+  }
+
   turn(): void {
     const replica = this.#replica;
     const { raft, turns, space } = replica;
@@ -161,21 +172,24 @@ export class EventLoop {
   }
 
   #takePeriodic(now: MonotonicMs): boolean {
-    const { turns, store, snapshots, settings } = this.#replica;
+    const { turns, store, snapshots, settings, idleness } = this.#replica;
     const { bytes } = store;
     const limit = Math.min(snapshots.bound.limit, settings.raftLogMaxFileSize || Infinity);
     const quick = Math.min(QUICK_GROWTH_BYTES, limit * QUICK_GROWTH_SHARE);
     const isCalm = snapshots.bound.bytes < limit && Math.abs(bytes - this.#periodicBytes) < quick;
-    if (!turns.takeChores(now, isCalm) && now < this.#periodicDeadline()) return false;
+    const calmPace = idleness.isIdle ? 'idle' : 'calm';
+    if (!turns.takeChores(now, isCalm ? calmPace : 'quick') && now < this.#periodicDeadline())
+      return false;
     this.#periodicAt = now;
     this.#periodicBytes = bytes;
     return true;
   }
 
   #periodicDeadline(): number {
-    const { settings, space } = this.#replica;
+    const { settings, space, idleness } = this.#replica;
     const { outcomesDue } = this.#setup.leadership;
-    return Math.min(this.#periodicAt + settings.raftPeriodicInterval, space.deadline, outcomesDue);
+    const interval = idleness.isIdle ? Number.POSITIVE_INFINITY : settings.raftPeriodicInterval;
+    return Math.min(this.#periodicAt + interval, space.deadline, outcomesDue);
   }
 
   /** Whether entries were applied or reads confirmed since the last turn. */
@@ -287,9 +301,10 @@ export class EventLoop {
   }
 
   #nextDeadline(now: MonotonicMs): number {
-    const { raft, isLeader, readIndexes, snapshots } = this.#replica;
+    const { raft, isLeader, readIndexes, snapshots, idleness } = this.#replica;
     let next = Math.min(raft.deadline, this.#periodicDeadline());
-    if (isLeader && this.#hasDeadlines()) next = Math.min(next, now + TIME_ENTRY_INTERVAL);
+    if (isLeader && !idleness.isIdle && this.#hasDeadlines())
+      next = Math.min(next, now + TIME_ENTRY_INTERVAL);
     if (!isLeader && !snapshots.isLoading) next = Math.min(next, readIndexes.deadline);
     return next;
   }

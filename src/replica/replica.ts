@@ -29,6 +29,7 @@ import { Repair } from './divergence/repair.ts';
 import { EventLoop } from './event-loop.ts';
 import { FeatureLevels } from './feature-levels.ts';
 import { Feed } from './feed/feed.ts';
+import { Idleness } from './idle/idleness.ts';
 import { Leadership } from './leadership.ts';
 import type { Frame } from './links/frame.ts';
 import type { PeerHello, PeerKeys } from './links/handshake.ts';
@@ -96,6 +97,7 @@ export class Replica {
   readonly #clockTalk: ClockTalk;
   readonly #commitCallbacks = new CommitCallbacks();
   readonly turns: Turns;
+  readonly idleness: Idleness = new Idleness(this);
   readonly slowStart: SlowStart = new SlowStart();
   readonly candidacy: Candidacy;
   readonly #performer: Performer;
@@ -147,7 +149,7 @@ export class Replica {
     this.liveness = new Liveness({ raft, peers: this.peers, clock: world.clock, settings });
     const { lease } = this.liveness;
     this.readIndexes = new ReadIndexes({ raft, peers: this.peers, lease, settings, incarnation });
-    this.turns = new Turns(world.timers, () => this.#loop.turn());
+    this.turns = new Turns(world.timers, () => this.#loop.turn(), this.idleness);
     const again = (): void => this.turns.request();
     this.#applyLoop = new ApplyLoop({ ...setup, applier: this.#applier, again });
     this.appender = new Appender({ ...parts, settings: setup.settings });
@@ -376,6 +378,7 @@ export class Replica {
    * ticks: call this again on every tick while the wait lasts.
    */
   awaitCommits(): void {
+    this.idleness.stayAwake();
     if (this.raft.awaitCommits()) this.turns.requestForCore();
     if (this.slowStart.isOver) return;
     this.slowStart.end();
@@ -434,6 +437,11 @@ export class Replica {
   /** Requests a turn that also runs the periodic tasks, so that they notice a change at once. */
   touch(): void {
     this.turns.requestChores();
+  }
+
+  /** Called ten times a second. Returns whether this node has nothing to do but heartbeats. */
+  pollIdleness(): boolean {
+    return !this.#stopped && this.#loop.pollIdleness();
   }
 
   /** Applies settings that were changed at run time. */

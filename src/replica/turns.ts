@@ -1,9 +1,12 @@
 import { assert } from '../base/assert.ts';
 import type { Timer, Timers } from '../world/world.ts';
+import type { Idleness } from './idle/idleness.ts';
 
-/** Milliseconds between periodic tasks under load. The first holds while the log is full or grows quickly. */
-const PERIODIC_INTERVAL = 5;
-const CALM_INTERVAL = 25;
+/**
+ * The least milliseconds between periodic tasks. `quick` holds while the log is full or grows quickly. With
+ * `idle` they run once for each heartbeat, although a leader also wakes to check its quorum.
+ */
+const PERIODIC_INTERVALS = { quick: 5, calm: 25, idle: 150 } as const;
 
 /** A client counts as the only one after so many requests in a row, each sent after the last was answered. */
 const LONE_REQUESTS = 32;
@@ -15,6 +18,7 @@ const LONE_REQUESTS = 32;
 export class Turns {
   readonly #timers: Timers;
   readonly #turn: () => void;
+  readonly #idleness: Pick<Idleness, 'stayAwake'>;
   #timer: Timer | null = null;
   #deadline = Number.POSITIVE_INFINITY;
   #periodicAt = Number.NEGATIVE_INFINITY;
@@ -30,7 +34,8 @@ export class Turns {
   #requestsInRow = 0;
   count = 0;
 
-  constructor(timers: Timers, turn: () => void) {
+  constructor(timers: Timers, turn: () => void, idleness: Pick<Idleness, 'stayAwake'>) {
+    this.#idleness = idleness;
     this.#timers = timers;
     this.#turn = turn;
   }
@@ -42,6 +47,7 @@ export class Turns {
 
   /** Asks for a turn, of whose end the server is told in any case. */
   request(): void {
+    this.#idleness.stayAwake();
     this.#isRequested = true;
     this.requestForCore();
   }
@@ -77,8 +83,8 @@ export class Turns {
   }
 
   /** Whether this turn has to run the periodic tasks. If so, their interval begins again. */
-  takeChores(now: number, isCalm: boolean): boolean {
-    if (now < this.#periodicAt + (isCalm ? CALM_INTERVAL : PERIODIC_INTERVAL)) return false;
+  takeChores(now: number, pace: keyof typeof PERIODIC_INTERVALS): boolean {
+    if (now < this.#periodicAt + PERIODIC_INTERVALS[pace]) return false;
     this.#periodicAt = now;
     return true;
   }
@@ -137,7 +143,8 @@ export class Turns {
 
   readonly #elapsed = (): void => {
     this.#timer = null;
-    this.request();
+    this.#isRequested = true;
+    this.requestForCore();
   };
 
   stop(): void {

@@ -1,12 +1,17 @@
+import { PULSE_INTERVAL } from '../replica/idle/idleness.ts';
 import type { Timer } from '../world/world.ts';
 import type { Shared } from './node/shared.ts';
 
-const INTERVAL = 100;
+/** An idle node emits one of this many ticks, so that each second has one. */
+const IDLE_TICKS = 8;
 
-/** Emits the ticks, and closes clients that have exceeded a limit. */
+/** Emits the pulse and the ticks, and closes clients that have exceeded a limit. */
 export class Housekeeper {
   readonly #server: Shared;
   #timer: Timer | null = null;
+  #pulses = 0;
+  /** The count of commands at the last pulse. */
+  #commands = 0;
 
   constructor(server: Shared) {
     this.#server = server;
@@ -20,15 +25,28 @@ export class Housekeeper {
 
   #tick(hasStarted: boolean): void {
     const { clients, settings, statistics, world, node, events } = this.#server;
-    if (this.#timer === null) statistics.observer.longTurns.watch(this.#server, INTERVAL);
+    if (this.#timer === null) statistics.observer.longTurns.watch(this.#server, PULSE_INTERVAL);
     world.meter?.requestEnd();
-    this.#timer = world.timers.after(INTERVAL, () => this.#tick(hasStarted));
+    this.#timer = world.timers.after(PULSE_INTERVAL, () => this.#tick(hasStarted));
     world.process.beat();
+    const isIdle = this.#pollIdleness();
     statistics.sample();
     clients.closeIdle(settings.timeout);
     clients.closeGuests(settings.maxclients);
     clients.closeOverLimit();
+    events.pulse.emit();
+    if (++this.#pulses % IDLE_TICKS !== 0 && isIdle) return;
     if (hasStarted) events.tick.emit();
     if (node.replica !== null) events.memberTick.emit(node.replica);
+  }
+
+  #pollIdleness(): boolean {
+    const { clients, statistics, node } = this.#server;
+    if (node.replica === null) return false;
+    // The count includes the commands that other nodes have proxied.
+    if (statistics.commands !== this.#commands || clients.engaged().next().done !== true)
+      node.replica.idleness.stayAwake();
+    this.#commands = statistics.commands;
+    return node.replica.pollIdleness();
   }
 }

@@ -191,6 +191,7 @@ export class Cursors implements LocalCursors {
 
   #expire(): void {
     if (this.#open.size === 0) return;
+    this.#host.node.replica?.idleness.stayAwake();
     this.#followCatalog();
     if (this.#host.now() < this.#nextExpiry) return;
     const now = this.#host.now();

@@ -59,6 +59,7 @@ export class Lifetimes {
     }
     for (const index of indexesOf(keyspace).present()) {
       if (index.schema.lifetime === null || index.uses.phase !== 'living') continue;
+      replica.idleness.stayAwake();
       // It may not have followed the catalog yet.
       if (indexesOf(keyspace).find(index.name) === index) this.#check(replica, index);
     }

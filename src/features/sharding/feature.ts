@@ -20,6 +20,10 @@ export function sharding(core: Core): Feature & { readonly groups: Groups } {
   const witnesses = hostWitnesses(core, groups);
   recordMoves(core, groups.moves);
   answerForGroup(core, groups);
+  // Groups watch each other by ticks.
+  core.events.memberTick.add(({ idleness }) => {
+    if (groups.store.lastView !== null || witnesses.all().length > 0) idleness.stayAwake();
+  });
   const { policy, links, crossGroup } = groups;
   return {
     groups,

@@ -31,6 +31,7 @@ type Parts = EvictorHost &
 export class NodeFacts implements GateFacts {
   readonly #server: Parts;
   #leaderSeenAt: MonotonicMs;
+  #hadLeader = false;
   readonly memory: MemoryGuard;
   readonly replyRoom: ReplyRoom = new ReplyRoom({
     limit: (noEvict) => this.memory.replyBytes(noEvict),
@@ -105,6 +106,7 @@ export class NodeFacts implements GateFacts {
     this.replyRoom.counted(this.#server.clients.heldBytes);
     this.#tellOfMemory();
     this.#tellOfLimit();
+    if (this.memory.refusal !== null) this.#server.node.replica?.idleness.stayAwake();
     this.evictor.configure();
     this.#noteLeader();
   }
@@ -195,7 +197,9 @@ export class NodeFacts implements GateFacts {
 
   #noteLeader(): void {
     const { replica } = this.#server.node;
-    if (replica !== null && replica.leader !== NO_NODE) this.#leaderSeenAt = this.#server.now();
+    const hasLeader = replica !== null && replica.leader !== NO_NODE;
+    if (hasLeader || this.#hadLeader) this.#leaderSeenAt = this.#server.now();
+    this.#hadLeader = hasLeader;
   }
 
   /** A leader is known, or has been missing for no longer than commands are held. */

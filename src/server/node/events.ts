@@ -20,7 +20,12 @@ export class ServerEvents {
   readonly started: Hook = new Hook();
   /** Once, after `started`: the node has loaded as much of its data as it can without other nodes. */
   readonly ready: Hook = new Hook();
-  /** Ten times a second. */
+  /** Ten times a second, whatever happens. */
+  readonly pulse: Hook = new Hook();
+  /**
+   * Ten times a second, but only about once while the node is idle. A listener with a running deadline
+   * prevents that, by calling `Idleness.stayAwake` on each tick.
+   */
   readonly tick: Hook = new Hook();
   /** The same, once this node is a member of a cluster. */
   readonly memberTick: Hook<Replica> = new Hook();

@@ -71,7 +71,7 @@ export class PeerDoor {
 
   constructor(server: Parts) {
     this.#server = server;
-    server.events.tick.add(() => this.#acknowledge());
+    server.events.pulse.add(() => this.#acknowledge());
   }
 
   accept(session: Session, words: readonly string[]): Reply | Deferred {

@@ -57,6 +57,7 @@ class OwnedNode {
     // A witness has no turns.
     events.tick.add(() => {
       if (this.#phase === 'linking') this.#groups?.step();
+      if (this.#phase !== 'prepared') host.node.replica?.idleness.stayAwake();
       this.#update();
     });
   }

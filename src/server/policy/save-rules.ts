@@ -25,6 +25,7 @@ export class SaveRules {
     if (node.replica?.keyspace.isImporting === true) return;
     const { changes } = saving;
     if (changes === 0 || saving.isRunning || this.#host.now() < this.#retryAt) return;
+    node.replica?.idleness.stayAwake();
     const seconds = Math.floor(world.clock.wall() / 1000) - saving.lastSave;
     const rule = parseSaveRules(settings.save)?.find(
       (one) => changes >= one.changes && seconds > one.seconds,

@@ -26,6 +26,7 @@ export class StalenessBound {
   }
 
   #tick(replica: Replica): void {
+    replica.idleness.stayAwake();
     replica.readIndexes.probe(this.#now(), this.milliseconds);
     if (replica.isLeader || this.provenIndex(replica) !== null || !this.#wasWithin) return;
     this.#wasWithin = false;

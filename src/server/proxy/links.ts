@@ -29,8 +29,10 @@ export class ProxyLinks {
 
   constructor(host: ProxyServerHost, events: ServerEvents) {
     this.#host = host;
-    events.memberTick.add((replica) => {
+    events.pulse.add(() => {
       for (const link of this.#links.keys()) link.acknowledge();
+    });
+    events.memberTick.add((replica) => {
       for (const link of this.#links.keys()) link.returnPaused();
       if (replica.isLeader) for (const link of this.#links.keys()) link.interruptIfSilent(replica);
       this.#closeSilent(replica);

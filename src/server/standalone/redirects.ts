@@ -141,6 +141,7 @@ export class Redirects implements RemoteRedirects {
   }
 
   #tick(): void {
+    this.#host.node.replica?.idleness.stayAwake();
     const now = this.#host.now();
     for (const [from, { clients, heardAt }] of this.#senders) {
       if (now - heardAt < LEASE) continue;

@@ -106,6 +106,7 @@ export class LeaderReturn {
   }
 
   #poll(replica: Replica): void {
+    replica.idleness.stayAwake();
     const now = this.#server.now();
     if (now > this.#troubledAt + CALM_TIME) this.#attempts = 0;
     const voters = dataVoterIds(replica.raft.configuration).filter((id) => id !== replica.self);

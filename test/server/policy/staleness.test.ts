@@ -16,7 +16,7 @@ function follower(settings) {
     probe: () => state.probes++,
     freshness: { requiredIndex: () => state.required },
   };
-  const replica = { applied: 10, isLeader: false, readIndexes };
+  const replica = { applied: 10, isLeader: false, readIndexes, idleness: { stayAwake() {} } };
   return { bound, replica, state, tick: () => [...memberTick][0](replica) };
 }
 

@@ -273,6 +273,7 @@ export class Replicas implements LocalReplicas {
     this.#retention.update(replica.isLeader ? (feed?.state ?? null) : null, this.#host.now());
     if (this.#returning?.feed !== feed || this.#host.now() >= this.#returning.until)
       this.#returning = null;
+    if (feed !== null || this.#links.size > 0) replica.idleness.stayAwake();
     feed?.backlog.trim();
     this.#stored.expire(feed);
     if (feed !== null)

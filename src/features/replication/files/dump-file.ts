@@ -92,6 +92,7 @@ export class DumpFile implements RdbFile {
       // A crash has left it.
       if (this.#writing === null && world.files.exists(temporary)) world.files.remove(temporary);
     }
+    if (this.#writing !== null || this.#waiting.length > 0) replica.idleness.stayAwake();
     if (this.#writing === null && this.#waiting.length > 0) {
       const log = (text: string): void => logger.verbose(`export for dbfilename: ${text}`);
       const begun = (facts: ExportFacts | ErrorReply): void => {

@@ -80,6 +80,7 @@ export class Following implements LocalFollowing {
     };
     host.events.turnEnded.add(look);
     host.events.memberTick.add((replica) => {
+      if (replica.keyspace.isFollowing) replica.idleness.stayAwake();
       if (!this.#hasCleaned && this.#link === null) this.#clean(replica);
       look(replica);
     });
