@@ -67,8 +67,10 @@ export class Idleness {
     for (const { connected, unansweredSince } of peers.all())
       if (!connected || (unansweredSince ?? now) < overdue) return false;
     for (const { match } of raft.progress()) if (match < raft.last) return false;
-    if (waiters.count > 0 || keyspace.isImporting || space.refusal !== null) return false;
+    if (space.refusal !== null || space.isLeftBehind(raft.self)) return false;
     if (snapshots.isLoading || snapshots.checkpoints.isBusy) return false;
+    if (snapshots.isInstalling || snapshots.receiver.progress !== null) return false;
+    if (waiters.count > 0 || keyspace.isImporting) return false;
     const expiry = keyspace.nextDeadline();
     return expiry === undefined || expiry > clock.read() + EXPIRY_MARGIN;
   }
