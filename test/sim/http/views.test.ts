@@ -18,7 +18,8 @@ t.test('a follower tells how many more failures the cluster can take', async (t)
   const first = idOf(leader);
   pass(cluster, 5000);
   leader.crash('kill');
-  pass(cluster, 100);
+  // The election begins after a random delay, which is longer than this.
+  pass(cluster, 20);
   t.match(atFollower.cluster, { isAvailable: false, problems: [{ text: /^No leader/ }] });
   pass(cluster, 3000);
   t.has(atFollower.cluster, { level: 'warning', isAvailable: true, failuresTolerated: 0 });
