@@ -1,27 +1,34 @@
 import os from 'node:os';
 import { launchRedis } from '../test/support/launch.ts';
 import { freePort, RealCluster, temporaryFolder } from '../test/support/real-cluster.ts';
+import { redis8 } from '../test/support/redis-8.ts';
+import { RespClient } from '../test/support/resp-client.ts';
 import { TestCertificates } from '../test/support/test-certificates.ts';
-import { type Benchmark, requestsPerSecond } from './compare/peers.ts';
-import { recordRatios } from './compare/ratios.ts';
+import { type Benchmark, requestsPerSecond, runBenchmark } from './compare/peers.ts';
+import { meetsBar, type Ratio, recordRatios } from './compare/ratios.ts';
 import { counter, NOT_COUNTED, systemCalls } from './compare/system-calls.ts';
 import { median } from './kit/statistics.ts';
 import { cpuClock } from './kit/usage.ts';
+import { WRITE_LOADS, WRITE_SCRIPTS } from './loads/writes.ts';
 
 /**
  * A three-node balsa cluster with fsync against one redis-server that fsyncs each write, measured
  * alternately in one run by redis-benchmark: 64-byte values, 100 k keys. Prints requests per second and the
  * median ratio for each kind of load, and what depends less on the machine: CPU time and system calls per
  * request. ROUNDS=n, ONLY=part of a name, OPTIONS='more options of the nodes'; LEASE=yes or TLS=yes
- * for GET with leases, or with encrypted clients.
+ * for GET with leases, or with encrypted clients. WRITES=yes measures hashes, sorted sets, scripts and large
+ * values instead, beside Redis 8.
  */
 interface Load extends Benchmark {
   readonly name: string;
-  readonly bar: number;
+  /** The least rate, and the most CPU time of the leader, as multiples of Redis's. */
+  readonly bar?: number;
+  readonly cpuBar?: number;
 }
 
 const HAS_LEASES = process.env['LEASE'] === 'yes';
 const IS_ENCRYPTED = process.env['TLS'] === 'yes';
+const HAS_OTHER_WRITES = process.env['WRITES'] === 'yes';
 
 const LEASED: readonly Load[] = [
   load('GET, 1 client', 60_000, 0.8),
@@ -67,6 +74,13 @@ class Costs {
   readonly cpu: number[] = [];
   readonly cpuOfOthers: number[] = [];
   calls = Number.NaN;
+  /** In ms, of the run before the rounds. */
+  coldP99 = Number.NaN;
+
+  /** Both sides start cold, and one of them is compiled while it runs. */
+  warmUp({ port }: Side, load: Load): void {
+    this.coldP99 = runBenchmark(port, { ...load, requests: Math.ceil(load.requests / 3) }).p99;
+  }
 
   measure({ port, pid, others }: Side, load: Load): void {
     const [own, theirs] = [cpuClock(pid), cpuClock(...others)];
@@ -91,7 +105,8 @@ async function startRedis(
     ...tls,
   ];
   if (IS_ENCRYPTED) options.push('--port', '0', '--tls-port', `${port}`);
-  const redis = await launchRedis({ port, dir, options });
+  const program = HAS_OTHER_WRITES ? redis8() : 'redis-server';
+  const redis = await launchRedis({ program, port, dir, options });
   return { port, pid: redis.pid, others: [], stop: () => redis.stop() };
 }
 
@@ -111,19 +126,38 @@ interface Row {
   readonly balsa: Costs;
 }
 
+/** The median of the rounds' ratios, and as text with their range and whether it meets the bar. */
+function ratioOf(
+  balsa: readonly number[],
+  redis: readonly number[],
+  goal: Pick<Ratio, 'bar' | 'better'>,
+): { readonly ratio: number; readonly text: string } {
+  const ratios = balsa.map((one, i) => one / (redis[i] ?? Number.NaN));
+  const ratio = median(ratios);
+  const range = `(${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)})`;
+  const verdict = meetsBar({ label: '', ratio, ...goal }) ? 'ok' : 'MISSED';
+  const bar = goal.bar === undefined ? '' : `${goal.bar.toFixed(2).padStart(10)} ${verdict}`;
+  return { ratio, text: `${ratio.toFixed(2).padStart(8)} ${range}${bar}` };
+}
+
 function print(rows: readonly Row[], rounds: number): void {
   console.log(`${os.cpus().length} cores, Node ${process.version}, medians of ${rounds} rounds`);
   console.log('load                    redis/s    balsa/s   ratio (least to most)   bar');
   for (const { load, redis, balsa } of rows) {
-    const ratios = balsa.rates.map((rate, i) => rate / (redis.rates[i] ?? Number.NaN));
-    const ratio = median(ratios);
-    const range = `(${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)})`;
+    const { ratio, text } = ratioOf(balsa.rates, redis.rates, { bar: load.bar });
     console.log(
       `${load.name.padEnd(22)}${median(redis.rates).toFixed(0).padStart(9)}` +
-        `${median(balsa.rates).toFixed(0).padStart(11)}${ratio.toFixed(2).padStart(8)} ${range}` +
-        `${load.bar.toFixed(2).padStart(10)} ${ratio >= load.bar ? 'ok' : 'BELOW'}`,
+        `${median(balsa.rates).toFixed(0).padStart(11)}${text}`,
     );
     recordRatios([{ group: "Rate, as a multiple of Redis's", label: load.name, ratio }]);
+  }
+  console.log('\ncold p99 (ms) of          redis      balsa   CPU of the leader ÷ redis   bar');
+  for (const { load, redis, balsa } of rows) {
+    const { text } = ratioOf(balsa.cpu, redis.cpu, { bar: load.cpuBar, better: 'lower' });
+    console.log(
+      `${load.name.padEnd(22)}${redis.coldP99.toFixed(1).padStart(9)}` +
+        `${balsa.coldP99.toFixed(1).padStart(11)}${text}`,
+    );
   }
   console.log(
     '\nper request             CPU of redis, leader, follower (µs)   system calls of redis, leader',
@@ -136,17 +170,31 @@ function print(rows: readonly Row[], rounds: number): void {
   }
 }
 
+function chosenLoads(): readonly Load[] {
+  if (HAS_OTHER_WRITES) return WRITE_LOADS;
+  if (IS_ENCRYPTED) return ENCRYPTED;
+  return HAS_LEASES ? LEASED : LOADS;
+}
+
+async function prepare({ port }: Side): Promise<void> {
+  if (!HAS_OTHER_WRITES) {
+    requestsPerSecond(port, FILLING);
+    return;
+  }
+  const client = await RespClient.connect(port);
+  for (const script of WRITE_SCRIPTS) await client.call('SCRIPT', 'LOAD', script);
+  client.close();
+}
+
 async function compare(redis: Side, balsa: Side, rounds: number): Promise<readonly Row[]> {
   const only = process.env['ONLY'] ?? '';
-  const plain = HAS_LEASES ? LEASED : LOADS;
-  const loads = (IS_ENCRYPTED ? ENCRYPTED : plain).filter(({ name }) => name.includes(only));
-  const rows = loads.map((each) => ({ load: each, redis: new Costs(), balsa: new Costs() }));
-  for (const { port } of [redis, balsa]) requestsPerSecond(port, FILLING);
-  for (const each of loads) {
-    // Both start cold, and one of them is compiled while it runs.
-    const warmUp = { ...each, requests: Math.ceil(each.requests / 3) };
-    requestsPerSecond(redis.port, warmUp);
-    requestsPerSecond(balsa.port, warmUp);
+  const rows = chosenLoads()
+    .filter(({ name }) => name.includes(only))
+    .map((each) => ({ load: each, redis: new Costs(), balsa: new Costs() }));
+  for (const side of [redis, balsa]) await prepare(side);
+  for (const row of rows) {
+    row.redis.warmUp(redis, row.load);
+    row.balsa.warmUp(balsa, row.load);
   }
   for (let round = 1; round <= rounds; round++) {
     for (const row of rows) {

@@ -49,27 +49,39 @@ export async function startBalsa(extra: readonly string[] = []): Promise<Peer> {
   };
 }
 
-/** A run of redis-benchmark, with 64-byte values and 100 k keys. */
+/** A run of redis-benchmark. */
 export interface Benchmark {
-  readonly test: 'set' | 'get';
+  /** One of its own tests, or the words of a command, in which `__rand_int__` stands for a key's number. */
+  readonly test: 'set' | 'get' | readonly string[];
   readonly clients: number;
   readonly pipeline: number;
   readonly requests: number;
+  /** 64 unless stated. */
+  readonly valueBytes?: number;
+  /** 100,000 unless stated. */
+  readonly keys?: number;
   readonly isEncrypted?: boolean;
 }
 
-export function requestsPerSecond(
+/** Returns the requests per second, and the 99th percentile of their latency in ms. */
+export function runBenchmark(
   port: number,
-  { test, clients, pipeline, requests, isEncrypted }: Benchmark,
-): number {
-  const words = `-p ${port} -t ${test} -c ${clients} -P ${pipeline} -n ${requests} -d 64 -r 100000 --csv`;
+  { test, clients, pipeline, requests, valueBytes = 64, keys = 100_000, isEncrypted }: Benchmark,
+): { readonly rate: number; readonly p99: number } {
+  const words = `-p ${port} -c ${clients} -P ${pipeline} -n ${requests} -d ${valueBytes} -r ${keys} --csv`;
   const tls = isEncrypted === true ? ['--tls', '--insecure'] : [];
-  const output = execFileSync('redis-benchmark', [...words.split(' '), ...tls], {
+  const command = typeof test === 'string' ? ['-t', test] : test;
+  const output = execFileSync('redis-benchmark', [...words.split(' '), ...tls, ...command], {
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  const row = output.trim().split('\n').at(-1) ?? '';
-  const rate = Number((row.split(',')[1] ?? '').replaceAll('"', ''));
+  // The first column repeats the command, which may have commas.
+  const columns = output.trim().replaceAll('"', '').split(',').slice(-7);
+  const [rate = 0, , , , , p99 = 0] = columns.map(Number);
   if (!(rate > 0)) throw new Error(`redis-benchmark printed ${output}`);
-  return rate;
+  return { rate, p99 };
+}
+
+export function requestsPerSecond(port: number, benchmark: Benchmark): number {
+  return runBenchmark(port, benchmark).rate;
 }
