@@ -1,8 +1,17 @@
 import { assert } from '../../base/assert.ts';
 import type { ByteWriter } from './byte-writer.ts';
 
-const FIRST_PARTS = 8;
-/** The arrays shrink only if they are longer than this, and `SPARSE` times as long as needed. */
+/** Each part has a word in each of these columns. The snapshot for which it last changed; 0: never. */
+const CHANGED = 0;
+/** The snapshot its record was written in; 0: there is none. */
+const WRITTEN = 1;
+/** The checksum and the bytes of that record. */
+const SUM = 2;
+const SIZE = 3;
+const COLUMNS = 4;
+/** With so few, V8 keeps the columns in its heap, where they are much cheaper to make. */
+const FIRST_PARTS = 4;
+/** The columns shrink only if they are longer than this, and `SPARSE` times as long as needed. */
 export const KEPT_PARTS = 1024;
 /** Changed parts are sorted this many at a time, which takes a few ms. Under `FEW_PARTS`, it does not pay. */
 const SORTED_PARTS = 65_536;
@@ -49,14 +58,9 @@ export abstract class Parts {
   /** The id of this object in snapshots. Ids are never reused. */
   readonly id: number;
   protected readonly changes: ChangeLog;
-  /** By part: the snapshot for which it last changed. 0: never. */
-  #changed: Uint32Array = new Uint32Array(FIRST_PARTS);
-  /** By part: the snapshot its record was written in. 0: there is none. */
-  #written: Uint32Array = new Uint32Array(FIRST_PARTS);
-  /** By part: the checksum of that record. */
-  #sums: Uint32Array = new Uint32Array(FIRST_PARTS);
-  /** By part: the bytes of that record. */
-  #sizes: Uint32Array = new Uint32Array(FIRST_PARTS);
+  /** The columns, one after the other. Every large value has them, and each array burdens the collector. */
+  #words: Uint32Array = new Uint32Array(COLUMNS * FIRST_PARTS);
+  #capacity: number = FIRST_PARTS;
   /** The number of parts that have a record, and the total bytes of those records. */
   #records = 0;
   recordBytes = 0;
@@ -88,34 +92,34 @@ export abstract class Parts {
 
   /** The part is about to be changed, added or removed. */
   before(part: number): void {
-    if (this.#changed[part] !== this.changes.epoch) this.#first(part);
+    if (this.#word(CHANGED, part) !== this.changes.epoch) this.#first(part);
   }
 
   /** All part numbers are below this. */
   get capacity(): number {
-    return this.#changed.length;
+    return this.#capacity;
   }
 
   /** The snapshot that holds the part's record; 0 if none does. */
   writtenIn(part: number): number {
-    return this.#written[part] ?? 0;
+    return this.#word(WRITTEN, part);
   }
 
   sumOf(part: number): number {
-    return this.#sums[part] ?? 0;
+    return this.#word(SUM, part);
   }
 
   bytesOf(part: number): number {
-    return this.#sizes[part] ?? 0;
+    return this.#word(SIZE, part);
   }
 
   wrote(part: number, { snapshot, sum, bytes }: WrittenRecord): void {
     this.#grow(part);
     this.#records += Math.sign(snapshot) - Math.sign(this.writtenIn(part));
     this.recordBytes += bytes - this.bytesOf(part);
-    this.#written[part] = snapshot;
-    this.#sums[part] = sum;
-    this.#sizes[part] = bytes;
+    this.#setWord(WRITTEN, part, snapshot);
+    this.#setWord(SUM, part, sum);
+    this.#setWord(SIZE, part, bytes);
   }
 
   /** Everything changed so far goes into the snapshot about to be written. */
@@ -132,7 +136,7 @@ export abstract class Parts {
     const snapshot = this.changes.frozen;
     if (count > 0) this.#grow(count - 1);
     for (let part = 0; part < count; part++) {
-      this.#changed[part] = snapshot;
+      this.#setWord(CHANGED, part, snapshot);
       this.#pending.push(part);
     }
   }
@@ -140,7 +144,7 @@ export abstract class Parts {
   /** Like {@link freezeAll}, for a single part. */
   protected freezePart(part: number): void {
     this.#grow(part);
-    this.#changed[part] = this.changes.frozen;
+    this.#setWord(CHANGED, part, this.changes.frozen);
     this.#pending.push(part);
   }
 
@@ -181,20 +185,20 @@ export abstract class Parts {
 
   isPending(part: number): boolean {
     const { frozen } = this.changes;
-    return frozen !== 0 && this.#changed[part] === frozen && this.writtenIn(part) !== frozen;
+    return frozen !== 0 && this.#word(CHANGED, part) === frozen && this.writtenIn(part) !== frozen;
   }
 
   /** The part no longer exists: it has no record from now on. */
   wasGone(part: number): void {
-    this.#changed[part] = 0;
     this.wrote(part, NO_RECORD);
+    this.#setWord(CHANGED, part, 0);
   }
 
   /** The snapshot being written was given up: its remaining parts belong to the next one. */
   thaw(): void {
     const left = this.#pending.slice(this.#next);
     for (let part = this.#sweepAt; part < this.#sweepEnd; part++) {
-      if (this.#changed[part] === this.changes.epoch - 1) left.push(part);
+      if (this.#word(CHANGED, part) === this.changes.epoch - 1) left.push(part);
     }
     this.forgetPending();
     for (const part of left) this.before(part);
@@ -209,12 +213,12 @@ export abstract class Parts {
     }
   }
 
-  /** Shrinks the arrays after a snapshot is complete, if most parts are gone. */
+  /** Shrinks the columns after a snapshot is complete, if most parts are gone. */
   trim(): void {
     const most = this.capacity / SPARSE;
     if (this.capacity <= KEPT_PARTS || this.#records > most) return;
     let end = this.capacity;
-    while (end > 0 && this.#changed[end - 1] === 0 && this.#written[end - 1] === 0) end--;
+    while (end > 0 && this.#word(CHANGED, end - 1) === 0 && this.writtenIn(end - 1) === 0) end--;
     if (end <= most) this.#resize(Math.max(end, FIRST_PARTS));
   }
 
@@ -222,7 +226,7 @@ export abstract class Parts {
     const { changes } = this;
     this.#grow(part);
     if (this.isPending(part)) changes.writeNow(this, part);
-    this.#changed[part] = changes.epoch;
+    this.#setWord(CHANGED, part, changes.epoch);
     if (this.dirty.length === 0) changes.noteChanged(this);
     this.dirty.push(part);
     changes.dirtyParts++;
@@ -230,20 +234,27 @@ export abstract class Parts {
   }
 
   #grow(part: number): void {
-    if (part < this.#changed.length) return;
-    this.#resize(Math.max(part + 1, this.#changed.length * 2));
+    if (part < this.#capacity) return;
+    this.#resize(Math.max(part + 1, this.#capacity * 2));
   }
 
-  #resize(length: number): void {
-    this.#changed = resized(this.#changed, length);
-    this.#written = resized(this.#written, length);
-    this.#sums = resized(this.#sums, length);
-    this.#sizes = resized(this.#sizes, length);
+  #resize(capacity: number): void {
+    const words = new Uint32Array(COLUMNS * capacity);
+    const kept = Math.min(capacity, this.#capacity);
+    for (let column = 0; column < COLUMNS; column++) {
+      const start = column * this.#capacity;
+      words.set(this.#words.subarray(start, start + kept), column * capacity);
+    }
+    this.#words = words;
+    this.#capacity = capacity;
   }
-}
 
-function resized(words: Uint32Array, length: number): Uint32Array {
-  const copy = new Uint32Array(length);
-  copy.set(words.length > length ? words.subarray(0, length) : words);
-  return copy;
+  #word(column: number, part: number): number {
+    return part < this.#capacity ? (this.#words[column * this.#capacity + part] as number) : 0;
+  }
+
+  /** The part must be below the capacity. */
+  #setWord(column: number, part: number, word: number): void {
+    this.#words[column * this.#capacity + part] = word;
+  }
 }

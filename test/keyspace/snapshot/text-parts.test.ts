@@ -79,7 +79,7 @@ t.test('the memory for the parts of deleted texts is returned', async (t) => {
   store.run(['DEL', ...names]);
   store.run(['SET', 'late', 'w'.repeat(600)]);
   store.beginSnapshot(0)();
-  t.same([pages.capacity, pages.texts?.capacity], [8, 8]);
+  t.same([pages.capacity, pages.texts?.capacity], [4, 4]);
   for (const name of names.slice(0, 100)) store.run(['SET', name, name.padEnd(600, 'x')]);
   const before = digest(store.keyspace);
   store.restart();
