@@ -46,6 +46,14 @@ export function findString(db: Database, key: string): StringValue | undefined |
   return value === undefined || isString(value) ? value : WRONG_TYPE;
 }
 
+/** What to store so that `key` has `value`: the key's own string, if that could take the content. */
+export function storable(db: Database, key: string, value: StringValue): StringValue {
+  // A journal charges an edit otherwise than a replacement, and nodes differ in which they would make.
+  if (!(value instanceof RawString) || db.journal !== undefined) return value;
+  const old = db.lookupWrite(key);
+  return old instanceof RawString && old.takeContent(value) ? old : value;
+}
+
 export function checkLength({ keyspace }: RunContext, length: number): ErrorReply | null {
   return length > limitsOf(keyspace).protoMaxBulkLen ? STRING_TOO_LONG : null;
 }

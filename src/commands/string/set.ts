@@ -5,7 +5,7 @@ import { type ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { deadlineOf, EX, PX, readTtl, readValue, type Ttl, type TtlForm } from '../args.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { results, set as setEffect, verbatim } from '../feed/key-effects.ts';
-import { answerOf, findString } from './lookup.ts';
+import { answerOf, findString, storable } from './lookup.ts';
 import { isMatch } from './match.ts';
 import { readSetOptions, type SetOptions } from './set-options.ts';
 
@@ -64,7 +64,7 @@ function runSet(context: RunContext, request: SetRequest): Reply {
   const { db } = context;
   const { key, ttl } = request;
   if (request.condition === 'always' && request.answer === 'done' && ttl === 'none') {
-    db.set(key, request.value);
+    db.set(key, storable(db, key, request.value));
     return OK;
   }
   let deadline: number | undefined;
@@ -86,9 +86,9 @@ function runSet(context: RunContext, request: SetRequest): Reply {
     db.delete(key);
   } else if (ttl === 'keep') {
     db.tellOverwrite(key, request.value);
-    db.update(key, request.value);
+    db.update(key, storable(db, key, request.value));
   } else {
-    db.set(key, request.value);
+    db.set(key, storable(db, key, request.value));
     if (deadline !== undefined) db.expireAt(key, deadline, 0);
   }
   return request.answer === 'old' ? old : request.answer === 'flag' ? 1 : OK;

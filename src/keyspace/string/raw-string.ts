@@ -20,6 +20,10 @@ interface Followers {
 const TEXT_CHARS = 1024;
 /** Spare room after a string that grows: half as much again up to this, then an eighth. */
 const SPARE_BYTES: number = 1024 * 1024;
+/** A string takes over no longer content than this, because the copy holds up all clients. */
+const MAX_TAKEN_BYTES: number = 4 * 1024 * 1024;
+/** Nor content that leaves more than this part of its memory unused. */
+const MAX_UNUSED_PART: number = 1 / 8;
 
 /**
  * A string that is large or was edited (APPEND, SETRANGE, SETBIT): `raw` in OBJECT ENCODING. Small
@@ -35,6 +39,8 @@ export class RawString {
   #bytes: Buffer | undefined;
   #length: number;
   #shared = false;
+  /** The bytes are shared with a reply, and not only with the entry that brought them. */
+  #isInReply = false;
   #followers: Followers | undefined = undefined;
   /**
    * A number derived from the content at some cost, cached by the code that needs it; undefined
@@ -112,6 +118,7 @@ export class RawString {
     // A small part must not keep the whole in memory, nor force the next edit to copy it.
     if ((end - start) * 2 < this.#length) return Buffer.from(this.#bytes.subarray(start, end));
     this.#shared = true;
+    this.#isInReply = true;
     return this.#bytes.subarray(start, end);
   }
 
@@ -180,8 +187,25 @@ export class RawString {
       this.#text = source.latin1Slice(0, length);
       this.#bytes = undefined;
       this.#shared = false;
+      this.#isInReply = false;
     }
     this.#length = length;
+  }
+
+  /**
+   * Copies the content of a string that is to replace this one, if that saves keeping new memory. Returns
+   * whether it did. V8 frees a short-lived buffer cheaply, but collects its whole heap for every 64 MB of
+   * buffers that stay.
+   */
+  takeContent(source: RawString): boolean {
+    const { length } = source;
+    const capacity = this.#bytes?.length ?? 0;
+    const fits = length <= capacity && length >= capacity * (1 - MAX_UNUSED_PART);
+    // A string that is read between two writes would need new memory for each of them.
+    if (!fits || length > MAX_TAKEN_BYTES || this.#isInReply) return false;
+    if (this.#followers !== undefined) return false;
+    this.replace(source.view(), length);
+    return true;
   }
 
   /**
@@ -268,6 +292,7 @@ export class RawString {
     this.#bytes = bytes;
     this.#text = '';
     this.#shared = false;
+    this.#isInReply = false;
     return bytes;
   }
 }

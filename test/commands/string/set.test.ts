@@ -1,7 +1,8 @@
 import t from 'tap';
 import { FOURTH_LEVEL } from '../../../src/base/feature-level.ts';
+import { Journal } from '../../../src/keyspace/undo/journal.ts';
 import { FakeCollection } from '../../keyspace/fake-collection.ts';
-import { Harness } from '../harness.ts';
+import { Harness, plain } from '../harness.ts';
 
 const SYNTAX = { error: 'ERR syntax error' };
 const WRONG_TYPE = {
@@ -161,6 +162,40 @@ t.test('GETSET returns the old value and takes the time to live away', async (t)
   call('EXPIRE', 'k', '10');
   t.equal(call('GETSET', 'k', 'World'), 'Hello');
   t.equal(call('TTL', 'k'), -1);
+});
+
+t.test('SET over a large string keeps its memory, and changes no earlier reply', async (t) => {
+  const { harness, call } = bound();
+  const large = (char: string): string => char.repeat(10_000);
+  const stored = (): unknown => harness.keyspace.database(0).peek('k');
+  call('SET', 'k', large('a'), 'EX', '10');
+  const first = stored();
+  call('SET', 'k', large('b'), 'KEEPTTL');
+  t.equal(call('TTL', 'k'), 10);
+  call('SET', 'k', large('c'));
+  t.equal(call('TTL', 'k'), -1);
+  t.equal(stored(), first);
+  const reply = harness.reply('GET', 'k');
+  t.equal(call('SET', 'k', large('d'), 'GET'), large('c'));
+  t.equal(plain(reply), large('c'));
+  t.equal(call('GET', 'k'), large('d'));
+});
+
+t.test('a journal charges SET the same whether or not the old string was read', async (t) => {
+  const charges = [false, true].map((isRead) => {
+    const { harness, call } = bound();
+    call('SET', 'k', 'a'.repeat(10_000));
+    if (isRead) call('GET', 'k');
+    const journal = new Journal(harness.keyspace);
+    call('SET', 'k', 'b'.repeat(10_000));
+    if (isRead) call('GET', 'k');
+    call('SET', 'k', 'c'.repeat(10_000));
+    const { bytes } = journal;
+    journal.rollBack();
+    t.equal(call('GET', 'k'), 'a'.repeat(10_000));
+    return bytes;
+  });
+  t.equal(charges[0], charges[1]);
 });
 
 function bound(): { harness: Harness; call: Harness['call'] } {

@@ -88,6 +88,31 @@ t.test('bytes are recycled unless they are shared or do not suit', async (t) => 
   t.equal(RawString.ofText('abc').recycle(3), undefined);
 });
 
+t.test('a string takes content that suits its memory, unless a reply refers to that', async (t) => {
+  const make = (length: number, fill = 'a'): RawString =>
+    RawString.ofBytes(Buffer.alloc(length, fill));
+  const raw = make(16_000);
+  const memory = raw.view();
+  for (const length of [16_001, 13_999]) t.notOk(raw.takeContent(make(length, 'b')));
+  t.equal(raw.text(), 'a'.repeat(16_000));
+  for (const length of [14_000, 16_000]) {
+    t.ok(raw.takeContent(make(length, 'c')));
+    t.equal(raw.text(), 'c'.repeat(length));
+  }
+  t.equal(text(memory), 'c'.repeat(16_000), 'in the same memory');
+  raw.share();
+  t.notOk(raw.takeContent(make(16_000, 'd')));
+  t.notOk(make(5_000_000).takeContent(make(5_000_000)));
+});
+
+t.test('a string that takes content leaves the bytes of the log as they are', async (t) => {
+  const entry = Buffer.alloc(40_000, 'a');
+  const raw = RawString.ofShared(entry);
+  t.ok(raw.takeContent(RawString.ofBytes(Buffer.alloc(40_000, 'b'))));
+  t.equal(raw.text(), 'b'.repeat(40_000));
+  t.equal(text(entry), 'a'.repeat(40_000));
+});
+
 t.test('everything is replaced, by less or more, without touching what was shared', async (t) => {
   const raw = RawString.ofText('abc');
   for (const length of [5000, 2000, 10, 3000, 0, 7000]) {

@@ -110,6 +110,18 @@ t.test('bytes that a snapshot still needs are not used for something else', asyn
   t.equal(value.recycle(2 * RANGE)?.length, 2 * RANGE);
 });
 
+t.test('a snapshot has the content from before a string took another', async (t) => {
+  const harness = saved(rawOf(10));
+  harness.put(0, rawOf(2 * RANGE + 1));
+  harness.begin();
+  harness.step(1);
+  t.ok(harness.get(0)?.takeContent(rawOf(2 * RANGE, 9)));
+  harness.commit();
+  t.same(describe(harness.loadOne()), describe(rawOf(2 * RANGE + 1)));
+  harness.save();
+  t.same(describe(harness.loadOne()), describe(rawOf(2 * RANGE, 9)));
+});
+
 t.test('neither a snapshot of a 100 MB string nor an edit meanwhile copies it', async (t) => {
   const harness = saved(rawOf(10));
   const value = rawOf(100_000_000);
