@@ -14,6 +14,8 @@ const INITIAL_BYTES = 64 * 1024;
 /** Small bodies share slabs: memory of its own would cost a body more than its entries do. */
 const SLAB_BYTES = 32 * 1024;
 const SMALL_BODY_BYTES = 8 * 1024;
+/** A body is given this much memory at once, and more only as its bytes arrive. */
+const AT_ONCE_BYTES = 4 * 1024 * 1024;
 /** A shorter header is copied, which costs less than making a view. */
 const COPIED_HEADER_BYTES = 64;
 const NO_BODY: Buffer = Buffer.alloc(0);
@@ -129,18 +131,50 @@ export interface Frame {
   readonly body: Buffer;
 }
 
+/** A large body that is still arriving. It is collected in its own memory, and so is copied only once. */
+class IncomingBody {
+  bytes: Buffer;
+  readonly #length: number;
+  #filled = 0;
+
+  constructor(length: number) {
+    this.#length = length;
+    this.bytes = Buffer.allocUnsafeSlow(Math.min(length, AT_ONCE_BYTES));
+  }
+
+  get isComplete(): boolean {
+    return this.#filled === this.#length;
+  }
+
+  /** Takes the start of `chunk` as far as that belongs to the body, and returns the rest. */
+  take(chunk: Buffer): Buffer {
+    const end = Math.min(this.#filled + chunk.length, this.#length);
+    if (end > this.bytes.length) {
+      const grown = Buffer.allocUnsafeSlow(Math.min(2 * end, this.#length));
+      this.bytes.copy(grown, 0, 0, this.#filled);
+      this.bytes = grown;
+    }
+    const taken = chunk.copy(this.bytes, this.#filled, 0, end - this.#filled);
+    this.#filled = end;
+    return taken === chunk.length ? NO_BODY : chunk.subarray(taken);
+  }
+}
+
 /** Splits a stream of bytes into frames. */
 export class FrameReader {
   #buffer: Buffer = Buffer.allocUnsafe(INITIAL_BYTES);
   #start = 0;
   #end = 0;
+  /** The body of the frame at `#start`, if that is not in the buffer. */
+  #incoming: IncomingBody | null = null;
   #slab = NO_BODY;
   #slabEnd = 0;
   readonly #copier = new ByteCopier();
   /** By their length. */
   readonly #headers = new Array<Buffer | null>(COPIED_HEADER_BYTES).fill(null);
 
-  push(chunk: Buffer): void {
+  push(received: Buffer): void {
+    const chunk = this.#incoming === null ? received : this.#incoming.take(received);
     const held = this.#end - this.#start;
     if (this.#end + chunk.length > this.#buffer.length) {
       const needed = held + chunk.length;
@@ -179,18 +213,38 @@ export class FrameReader {
     if (length > MAX_FRAME_BYTES || headerBytes + FRAME_HEAD_BYTES - LENGTH_BYTES > length) {
       return 'malformed';
     }
-    if (held < LENGTH_BYTES + length) return null;
     const type = this.#buffer[this.#start + 4] ?? 0;
     const headerAt = this.#start + FRAME_HEAD_BYTES;
     const bodyAt = headerAt + headerBytes;
-    this.#start += LENGTH_BYTES + length;
-    const body = bodyAt === this.#start ? NO_BODY : this.#copy(bodyAt, this.#start);
+    const body = this.#takeBody(bodyAt, this.#start + LENGTH_BYTES + length);
+    if (body === null) return null;
     const header = this.#header(headerAt, bodyAt);
     if (this.#start === this.#end) {
       this.#start = 0;
       this.#end = 0;
     }
     return { type, header, body };
+  }
+
+  /** Returns the next frame's body and moves past the frame, or returns null if that is incomplete. */
+  #takeBody(start: number, end: number): Buffer | null {
+    const incoming = this.#incoming;
+    if (incoming !== null) {
+      if (!incoming.isComplete) return null;
+      this.#incoming = null;
+      this.#start = start;
+      return incoming.bytes;
+    }
+    if (end <= this.#end) {
+      this.#start = end;
+      return start === end ? NO_BODY : this.#copy(start, end);
+    }
+    if (start <= this.#end && end - start > SMALL_BODY_BYTES) {
+      this.#incoming = new IncomingBody(end - start);
+      this.#incoming.take(this.#buffer.subarray(start, this.#end));
+      this.#end = start;
+    }
+    return null;
   }
 
   #header(start: number, end: number): Buffer {
