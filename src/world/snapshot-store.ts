@@ -3,7 +3,7 @@ import type { FeatureLevel } from '../base/feature-level.ts';
 /** The first feature level whose snapshots have blob files. */
 export const BLOB_LEVEL: FeatureLevel = 3;
 /** Smaller values gain nothing from them. */
-export const BLOB_BYTES: number = 16 * 1024;
+export const BLOB_BYTES: number = 8 * 1024;
 
 /**
  * Ordered keys and values on disk, for snapshots of the dataset: LevelDB on a real machine, a file
@@ -58,8 +58,8 @@ export interface SnapshotStore {
 
 /** For one use. Keys must not change afterwards. */
 export interface SnapshotBatch {
-  /** Copies the value. */
-  put(key: Buffer, value: Buffer): void;
+  /** Copies the value. `sum` is its CRC-32C, which spares the store from computing it. */
+  put(key: Buffer, value: Buffer, sum?: number): void;
   delete(key: Buffer): void;
   /** Number of changes so far. */
   readonly length: number;

@@ -41,12 +41,12 @@ export class BlobBatch implements SnapshotBatch {
     this.#setup = setup;
   }
 
-  put(key: Buffer, value: Buffer): void {
+  put(key: Buffer, value: Buffer, sum?: number): void {
     this.#count();
     // In the index, a value that looks like a pointer would be taken for one.
     if (value.length >= this.#setup.minBytes || isPointer(value)) {
       const name = key.latin1Slice();
-      this.#blobs.set(name, { name, value: this.#copy(value), sum: sumOf(value) });
+      this.#blobs.set(name, { name, value: this.#copy(value), sum: sum ?? sumOf(value) });
       return;
     }
     this.#setup.index.put(key, value);

@@ -9,7 +9,7 @@ import { BLOB_BYTES, BLOB_LEVEL, type SnapshotBatch } from '../../../world/snaps
 import type { World } from '../../../world/world.ts';
 import type { Urgency } from '../../space/log-bound.ts';
 import type { SnapshotDisk } from '../store/disk.ts';
-import { cutRecord, pieceScratch, tombstone } from '../store/record.ts';
+import { cutRecord, pieceScratch, tombstone, valueSumOf } from '../store/record.ts';
 
 /** Without writes, so many records are written briskly: a small checkpoint is soon done. */
 const QUICK_RECORDS = 2048;
@@ -79,18 +79,15 @@ export class CheckpointWriter implements RecordSink, BackgroundTask {
     const batch = this.#batch;
     let pieces = 0;
     const put = (key: Buffer, value: Buffer): void => {
-      batch?.put(key, value);
-      this.#batchBytes += key.length + value.length * this.#weightOf(value);
+      const isBlob = value.length >= BLOB_BYTES && (this.#level ?? 0) >= BLOB_LEVEL;
+      batch?.put(key, value, isBlob ? valueSumOf(key, value) : undefined);
+      this.#batchBytes += key.length + value.length * (isBlob ? BLOB_WEIGHT : 1);
       this.bytes += value.length;
       pieces++;
     };
     const sum = cutRecord({ generation, place, payload }, put, this.#scratch);
     this.#disk.notePieces(place, pieces);
     return sum;
-  }
-
-  #weightOf({ length }: Buffer): number {
-    return length >= BLOB_BYTES && (this.#level ?? 0) >= BLOB_LEVEL ? BLOB_WEIGHT : 1;
   }
 
   tombstone(place: RecordPlace): void {

@@ -1,4 +1,5 @@
 import { crc32c } from '../../../../raftlog/index.ts';
+import { reseededCrc32c } from '../../../base/crc-reseed.ts';
 import type { RecordPlace } from '../../../keyspace/snapshot/writing.ts';
 import type { SnapshotEntry, SnapshotRange } from '../../../world/snapshot-store.ts';
 
@@ -92,8 +93,17 @@ export function recordKeys(generation: number, place: RecordPlace, pieces: numbe
 }
 
 function sumOf(key: Buffer, value: Buffer, length: number = value.length): number {
-  const seed = crc32c(key, PLACE_AT, key.length, 0);
-  return crc32c(value, SUM_BYTES, length, seed) >>> 0;
+  return crc32c(value, SUM_BYTES, length, seedOf(key)) >>> 0;
+}
+
+function seedOf(key: Buffer): number {
+  return crc32c(key, PLACE_AT, key.length, 0);
+}
+
+/** The CRC-32C of a piece's whole value, which follows from the checksum that it begins with. */
+export function valueSumOf(key: Buffer, value: Buffer): number {
+  const ofHead = crc32c(value, 0, SUM_BYTES, 0);
+  return reseededCrc32c(value.readUInt32LE(0), value.length - SUM_BYTES, seedOf(key), ofHead);
 }
 
 /** Decodes an entry of the store, or says why it is invalid. */
