@@ -27,7 +27,7 @@ import { LongTurns, reportCommand } from './long-turns.ts';
 import { Monitors, monitoredWords } from './monitors.ts';
 import { ScriptLog } from './script-log.ts';
 import { Tentative } from './tentative.ts';
-import { excerptOf, shortened, transactionOf, withoutSecrets } from './words.ts';
+import { excerptOf, shortened, transactionOf } from './words.ts';
 
 const NOT_MEASURED = -1;
 /** If the slow log's threshold is below this many microseconds, every command is measured. */
@@ -354,7 +354,7 @@ export class Observer implements Stopwatch, LocalObserver {
     if (transaction !== null && inside.length > 0) return;
     const words = transaction
       ? transactionOf(transaction, ...this.#kept)
-      : shortened(withoutSecrets(args), ...this.#kept);
+      : excerptOf(args, ...this.#kept);
     const head = isPart(args.string(0)) ? decodeHead(args.string(1)) : null;
     // A cross-group read without steps is an internal probe, and a batch is a pipeline, not a transaction.
     if (head?.call === 'read' && words.length === 1) return;

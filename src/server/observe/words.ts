@@ -1,4 +1,5 @@
 import { isSensitive } from '../../config/parameters.ts';
+import { flat } from '../../keyspace/flat.ts';
 import type { Args } from '../../resp/args.ts';
 import { stepAt, stepStarts } from './carried.ts';
 
@@ -87,8 +88,9 @@ function firstWords(count: number, most: number, wordAt: (i: number) => string):
   return kept;
 }
 
+/** `start` is copied, because a slice would keep the whole word in memory. */
 function withRest(start: string, length: number): string {
-  return length > start.length ? `${start}... (${length - start.length} more bytes)` : start;
+  return length > start.length ? `${flat(start)}... (${length - start.length} more bytes)` : start;
 }
 
 /** In double quotes, with escapes for what cannot be printed. */

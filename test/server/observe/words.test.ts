@@ -1,3 +1,5 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import t from 'tap';
 import { Args } from '../../../src/resp/args.ts';
 import { encodeCommand } from '../../../src/resp/command-encoder.ts';
@@ -50,4 +52,17 @@ t.test('what cannot be printed is escaped', async (t) => {
 t.test('a request gives back its words', async (t) => {
   t.same(wordsOf('lrange', { key: 'l', start: 0, stop: -1 }), ['lrange', 'l', '0', '-1']);
   t.same(wordsOf('hgetall', 'h'), ['hgetall', 'h']);
+});
+
+t.test('a shortened word does not keep the whole in memory', async (t) => {
+  setFlagsFromString('--expose-gc');
+  const collect: () => void = runInNewContext('gc');
+  collect();
+  const before = process.memoryUsage().heapUsed;
+  const kept = Array.from({ length: 100 }, (_, i) =>
+    shortened([Buffer.alloc(500_000, i).latin1Slice()]),
+  );
+  collect();
+  t.ok(process.memoryUsage().heapUsed - before < 10_000_000);
+  t.equal(kept[97]?.[0], `${'a'.repeat(128)}... (499872 more bytes)`);
 });
