@@ -77,6 +77,13 @@ export class CommandGatherer {
     return this.#length - this.#position;
   }
 
+  /** The memory for the rest of the current argument, as far as it exists, if that is large. Else null. */
+  get destination(): Buffer | null {
+    if (this.#bulk < 0) return null;
+    const end = Math.min(this.#position + this.#bulk + 2, this.#own.length);
+    return end - this.#length < LARGE_BYTES ? null : this.#own.subarray(this.#length, end);
+  }
+
   /**
    * Copies as much of `chunk[start, end)` as the command is likely to need. Returns the number of
    * bytes; 0 if the limit is reached.
@@ -91,7 +98,7 @@ export class CommandGatherer {
     if (size <= 0) return 0;
     this.#nextCopy *= 2;
     if (this.#length + size > this.#own.length) this.#grow(this.#length + size);
-    chunk.copy(this.#own, this.#length, start, start + size);
+    if (!this.#isInPlace(chunk, start)) chunk.copy(this.#own, this.#length, start, start + size);
     this.#length += size;
     return size;
   }
@@ -138,6 +145,13 @@ export class CommandGatherer {
     this.#canonical = true;
     if (this.#own.length > IDLE_BYTES) this.#own = EMPTY;
     if (this.#bounds.length > FIRST_BOUNDS) this.#bounds = new Int32Array(FIRST_BOUNDS);
+  }
+
+  /** Whether these bytes were received into the {@link destination}. */
+  #isInPlace(chunk: Buffer, start: number): boolean {
+    const own = this.#own;
+    if (own.length < LARGE_BYTES || chunk.buffer !== own.buffer) return false;
+    return chunk.byteOffset + start === own.byteOffset + this.#length;
   }
 
   #maxBytes(): number {

@@ -57,6 +57,11 @@ export class CommandParser {
     return this.#gatherer.length + this.#end - this.#at;
   }
 
+  /** Memory that the next chunk may be a view of, from its start on. That saves copying a large argument. */
+  get destination(): Buffer | null {
+    return this.#at === this.#end ? this.#gatherer.destination : null;
+  }
+
   /**
    * Adds bytes. They must not change until {@link next} returns `'more'`, or until {@link keep} or
    * the next push, which copy the unread rest.

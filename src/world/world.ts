@@ -125,6 +125,11 @@ export interface SocketEvents {
   /** `chunk` may be reused by the caller after this returns. */
   data(chunk: Buffer): void;
   /**
+   * After a long chunk: the memory into which the next bytes will be copied, or null. A socket may read
+   * straight into it, and then passes a view of its start to {@link data}.
+   */
+  destination?(): Buffer | null;
+  /**
    * The other side of an accepted socket sends no more, but may still read. Without this callback
    * the socket is closed.
    */

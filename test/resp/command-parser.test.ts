@@ -324,3 +324,32 @@ t.test('peek shows the complete commands that follow, and leaves them unread', a
   t.same([parser.next(args), args.strings(), peeked()], ['command', ['b'], ['c d']]);
   t.same([parser.next(args), parser.next(args), peeked()], ['command', 'more', []]);
 });
+
+t.test('a large argument may be received into the memory that the parser names', async (t) => {
+  const commands = [
+    ['SET', 'a', '0123456'.repeat(150_000), 'EX', '10'],
+    ['PING'],
+    ['MSET', 'b', 'bcd'.repeat(40_000), 'c', 'xyz'.repeat(1_500_000)],
+  ];
+  const stream = Buffer.concat(commands.map((words) => encodeCommand(words)));
+  // A connection that must wait keeps its input, and parses it later.
+  for (const waitsEvery of [Number.POSITIVE_INFINITY, 3]) {
+    const parser = new CommandParser(DEFAULT_PARSER_LIMITS);
+    const args = new Args();
+    const shared = Buffer.alloc(65_536);
+    const parsed: string[][] = [];
+    let direct = 0;
+    for (let at = 0, reads = 1; at < stream.length; reads++) {
+      const into = parser.destination ?? shared;
+      const length = stream.copy(into, 0, at, at + 100_001);
+      at += length;
+      if (into !== shared) direct += length;
+      parser.push(into.subarray(0, length));
+      if (reads % waitsEvery === 0 && at < stream.length) parser.keep();
+      else while (parser.next(args) === 'command') parsed.push(args.strings());
+      shared.fill(0);
+    }
+    t.ok(parsed.join('|') === commands.join('|'), 'the commands are whole');
+    t.ok(direct > stream.length / 2);
+  }
+});

@@ -194,6 +194,10 @@ export class Connection implements Transport, SocketEvents {
     }
   }
 
+  destination(): Buffer | null {
+    return this.#parser.destination;
+  }
+
   #process(): void {
     const { session } = this;
     const mark = this.#host.world.meter?.beginInput(this.#parser.buffered);

@@ -13,6 +13,8 @@ import {
 
 /** libuv's result of a read at the end of the input, on every system. */
 const END_OF_INPUT = -4095;
+/** After a read of so many bytes, the listener is asked where the next ones belong. */
+const LONG_READ_BYTES = 16 * 1024;
 
 /** What the connections of one listener share. */
 export interface SocketSetup {
@@ -43,6 +45,8 @@ export class HandleSocket implements Socket {
   #mayEncrypt: boolean;
   #hasInputEnded = false;
   #isPaused = false;
+  /** Where the next read goes, if not into the shared buffer. */
+  #destination: Buffer | null = null;
 
   constructor(handle: Handle, binding: StreamBinding, setup: SocketSetup) {
     this.#handle = handle;
@@ -59,27 +63,33 @@ export class HandleSocket implements Socket {
   accept(listener: ListenerEvents): void {
     const handle = this.#handle;
     handle.setNoDelay?.(true);
-    handle.onread = (): undefined => void this.#read();
+    handle.onread = () => this.#read();
     handle.useUserBuffer(this.#setup.readBuffer.bytes);
     this.#setReading(true);
     this.#events = listener.accepted(this);
   }
 
-  #read(): void {
+  /** Returns the buffer for the next read, if that is another one. */
+  #read(): Buffer | undefined {
     const result = this.#binding.streamBaseState[this.#binding.kReadBytesOrError] ?? 0;
     if (result <= 0) {
       if (result === END_OF_INPUT) this.#inputEnded();
       else if (result < 0) this.#close(readError(result));
-      return;
+      return undefined;
     }
-    if (this.#state !== 'open') return;
-    const bytes = this.#setup.readBuffer.view(result);
+    if (this.#state !== 'open') return undefined;
+    const { readBuffer } = this.#setup;
+    const bytes = this.#destination?.subarray(0, result) ?? readBuffer.view(result);
     if (this.#mayEncrypt && bytes[0] === HANDSHAKE) {
       this.#handOver().receive(bytes);
-      return;
+      return undefined;
     }
     this.#mayEncrypt = false;
     this.#events?.data(bytes);
+    const mayChange = this.#destination !== null || result >= LONG_READ_BYTES;
+    if (!mayChange || this.#stream !== null) return undefined;
+    this.#destination = this.#events?.destination?.() ?? null;
+    return this.#destination ?? readBuffer.bytes;
   }
 
   /** The socket stays half-open, so that its client still gets the replies. */
@@ -94,6 +104,7 @@ export class HandleSocket implements Socket {
     const { sendBuffer, readBuffer, unixPath, encryption } = this.#setup;
     const stream = new RealSocket(sendBuffer, readBuffer, unixPath);
     this.#stream = stream;
+    this.#destination = null;
     const events = this.#events ?? this.#laterEvents();
     stream.accept(
       socketAround(this.#handle, !this.#hasInputEnded),

@@ -20,8 +20,8 @@ export interface Handle {
   readonly fd: number;
   /** Tells a `net.Socket` that takes the handle over whether reading has been started. */
   reading: boolean;
-  /** Must return nothing: Node.js would take a result for the next buffer. */
-  onread: () => undefined;
+  /** Returns the buffer for further reads, if that changes. The caller must keep it alive. */
+  onread: () => Buffer | undefined;
   useUserBuffer(buffer: Buffer): void;
   readStart(): number;
   readStop(): number;

@@ -206,3 +206,29 @@ for (const kind of ['tcp', 'unix', 'fallback', 'tls'] as const) {
     },
   );
 }
+
+for (const isHandedOver of [false, true]) {
+  const title = isHandedOver ? 'until a stream takes over' : 'as long as it names some';
+  t.test(`bytes are read into the memory of the listener, ${title}`, async (t) => {
+    const received = Buffer.alloc(LARGE.length);
+    const half = LARGE.length / 2;
+    let length = 0;
+    let direct = 0;
+    const { connect } = await listen(t, 'tcp', (socket) => ({
+      data: (chunk) => {
+        if (chunk.buffer === received.buffer) {
+          if (isHandedOver && direct === 0) socket.writev([LARGE, LARGE]);
+          direct++;
+        } else received.set(chunk, length);
+        length += chunk.length;
+      },
+      destination: () => (length < half ? received.subarray(length, length + 100_000) : null),
+    }));
+    const client = connect().resume();
+    t.teardown(() => void client.destroy());
+    client.write(LARGE);
+    await until('all bytes', () => length === LARGE.length);
+    t.ok(received.equals(LARGE));
+    t.ok(isHandedOver ? direct === 1 : direct > 1);
+  });
+}
