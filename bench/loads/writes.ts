@@ -37,5 +37,5 @@ export const WRITE_LOADS: readonly WriteLoad[] = [
   write('script, rate limiter', 40_000, evalSha(RATE_LIMITER, 'limit:__rand_int__', '60000')),
   write('script, 20 fields', 8000, evalSha(TWENTY_FIELDS, 'record:__rand_int__', 'a name')),
   { ...write('SET, 10 KB', 40_000, 'set'), valueBytes: 10_000, cpuBar: 3 },
-  { ...write('SET, 1 MB', 500, 'set'), valueBytes: 1_000_000, keys: 50, clients: 4, cpuBar: 3 },
+  { ...write('SET, 1 MB', 1000, 'set'), valueBytes: 1_000_000, keys: 50, clients: 4, cpuBar: 3 },
 ];
