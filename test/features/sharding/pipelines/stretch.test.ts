@@ -58,7 +58,8 @@ t.test('singly, a command waits at a change of group, and a write behind a read'
   t.equal(tripsOf('INCR a', 'INCR a', 'GET a', 'GET a'), 0);
   t.equal(tripsOf('GET a', 'INCR a', 'INCR a'), 1);
   t.equal(tripsOf('GET a', 'INCR b', 'INCR b'), 1);
-  t.equal(tripsOf('MGET c g', 'GET c'), 1);
+  t.equal(tripsOf('MGET c g', 'GET c'), 2, 'a read of several slots goes by the coordinator');
+  t.equal(tripsOf('MGET c g', 'MGET c g'), 2, 'and waits for the read before it');
   t.same([tripsOf('MGET a b', 'MGET a b'), tripsOf('MSET a 1 b 1')], [2, 2]);
 });
 
