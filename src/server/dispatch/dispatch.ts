@@ -260,14 +260,13 @@ export class Dispatcher {
     const { command, args } = task;
     const result = this.trials.attempt(replica, session, task, request);
     if (result.kind === 'read') {
-      this.#host.reads.runEarly(session);
       this.#answerAsRead(replica, this.#enqueue(session, task, request), args, result.reply);
       return;
     }
     const obstacle =
       result.kind === 'wait'
         ? result
-        : (this.#diskRefusal(command) ?? this.#router.beforeAppend(session));
+        : (this.#diskRefusal(replica, session, command) ?? this.#router.beforeAppend(session));
     if (obstacle !== null) this.#follow(session, task, obstacle);
     else if (result.kind === 'entry') {
       const pending = this.#enqueue(session, task, request);
@@ -276,9 +275,11 @@ export class Dispatcher {
     }
   }
 
-  #diskRefusal(command: Task['command']): Route | null {
+  #diskRefusal(replica: Replica, session: Session, command: Task['command']): Route | null {
     const refusal = diskGate(command, this.#host.facts);
     if (refusal === null) return null;
+    // It gets its trial once its client's earlier entries are applied.
+    if (session.lastWrite > replica.applied && session.pending > 0) return EARLIER_COMMANDS;
     this.#host.statistics.observer.refuse(command, false);
     return { kind: 'refuse', reply: command.refused?.(refusal) ?? refusal };
   }

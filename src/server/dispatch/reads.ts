@@ -185,7 +185,7 @@ export class Reads {
     return replies.behindEarlyReply().every(mayRun);
   }
 
-  /** Runs those reads, since they must not see a later state than the command behind them has. */
+  /** Runs those reads before the trial of the command behind them, since they must not see a later state. */
   runEarly(session: Session): void {
     if (session.pending === 0) return;
     for (const read of session.replies.behindEarlyReply())

@@ -2,6 +2,7 @@ import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs, maxIndex, NO_INDEX } from '../../base/ids.ts';
 import type { DataCommand } from '../../commands/command.ts';
 import { onlyReads } from '../../commands/scripting/calls.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { isError, type Reply, WaitReply } from '../../resp/reply.ts';
 import type { Access } from '../access/access.ts';
@@ -68,6 +69,7 @@ export class Trials {
     }
     if (isError(request) || !this.#isAllowed(replica, session, task, command, request))
       return ENTRY;
+    this.#host.reads.runEarly(session);
     const startedAt = this.#host.now();
     const result = this.#run(replica, session, { task, command, request, isLastResort });
     if (result.kind === 'entry') this.history.missed(form, this.#host.now() - startedAt);
@@ -94,6 +96,7 @@ export class Trials {
     const { facts, reads } = this.#host;
     const { keyspace, raft, space, appender } = replica;
     if (keyspace.level < FIFTH_LEVEL || keyspace.isImporting || keyspace.isFollowing) return false;
+    if (isLocked(keyspace, slot)) return false;
     if (!facts.mayChangeNothing(command) || this.#tasks.needsEntry(command, slot)) return false;
     // A script that is loaded here may be missing in other groups, to which its entry spreads it.
     if (command.name === 'script|load' && keyspace.slots !== null) return false;
@@ -148,6 +151,15 @@ export class Trials {
     const { forTurn } = this.#host.held;
     return lastWait(session) === forTurn && !replica.space.isStuck ? ENTRY : forTurn;
   }
+}
+
+/**
+ * A write passes a lock whose outcome is in the log but not applied. That transaction may have been answered
+ * already, so only an entry sees what its client knows.
+ */
+function isLocked({ crossGroup: { ledger } }: Keyspace, slot: number): boolean {
+  if (!ledger.hasLocks) return false;
+  return ledger.conflict({ slots: slot < 0 ? 'all' : [slot], isShared: false }) !== undefined;
 }
 
 interface Attempt {

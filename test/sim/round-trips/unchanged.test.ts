@@ -1,6 +1,9 @@
 /** A command that changes nothing is a read: it has no entry, and is linearizable all the same. */
+
 import t from 'tap';
 import { sha1 } from '../../../src/base/sha1.ts';
+import { DISK_LOW } from '../../../src/replica/space/verdict.ts';
+import { threeGroups } from '../cross-group/three-groups.ts';
 import { fill, isFull, sendLarge } from '../disks/disk-fixture.ts';
 import { cutOff } from '../failover/in-doubt.ts';
 import { group, STANDALONE } from '../standalone/plain-client.ts';
@@ -196,4 +199,47 @@ t.test('EVAL_RO needs no majority for its script, if reads need none', async (t)
   ];
   t.strictSame(replies, ['a', 'a', 'a']);
   t.ok(g.cluster.simulation.now - since < 100);
+});
+
+t.test('a command sees a transaction across groups as soon as that is answered', async (t) => {
+  const { s, connect } = threeGroups(11, [3, 3, 3]);
+  const [client, other] = [connect(), connect(s.leader(1))];
+  const read = ['EVAL', "return redis.call('GET', KEYS[1])", 1];
+  for (const key of ['a', 'b', 'c'])
+    for (const next of [client, other]) {
+      const set = () => client.call('MSET', 'a', 1, 'b', 1, 'c', 1);
+      const clear = () => client.call('DEL', 'a', 'b', 'c');
+      set();
+      t.equal(next.call('DEL', key), 1);
+      clear();
+      t.equal(next.call('SET', key, 2, 'NX'), 'OK');
+      clear();
+      set();
+      t.equal(next.call(...read, key), '1');
+      clear();
+    }
+});
+
+t.test('a script that an EVAL_RO has brought is found by the command behind it', async (t) => {
+  const { direct, relayed } = start(12);
+  direct.call('EVAL', RELEASE, 1, 'lock', 'b');
+  for (const [i, client] of [direct, relayed].entries()) {
+    const source = `return ${i}`;
+    const replies = client.pipeline([
+      ['EVAL_RO', source, 0],
+      ['EVALSHA', sha1(source), 0],
+    ]);
+    t.same(replies, [i, i]);
+  }
+});
+
+t.test('with little disk space, they also work behind a deletion', async (t) => {
+  const { leader, direct, relayed } = start(13);
+  direct.call('RPUSH', 'q', 'a', 'b');
+  const { facts } = leader.server;
+  Object.defineProperty(facts, 'growthRefusal', { get: () => DISK_LOW, set: () => {} });
+  for (const client of [direct, relayed]) {
+    const replies = client.pipeline([['LPOP', 'q'], LOCK, ['SET', 'free', 1]]);
+    t.match(replies, [/^[ab]$/, null, /^-MISCONF/]);
+  }
 });
