@@ -161,7 +161,8 @@ export class BlockedReads {
     const { observer } = this.#host.statistics;
     const error = isError ? UNBLOCKED_BY_CLIENT : null;
     observer.enter(pending, NO_INDEX, false);
-    observer.stop(command, observer.start(command, true), error);
+    if (observer.stop(command, observer.start(command, true), error))
+      observer.explain(decodeCommand(pending.sent as Buffer), pending);
     observer.leave();
     return error ?? (command.kind === 'local' ? null : (command.blocking?.timedOut ?? null));
   }

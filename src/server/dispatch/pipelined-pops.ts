@@ -1,8 +1,8 @@
 import { FIFTH_LEVEL } from '../../base/feature-level.ts';
 import type { DataCommand } from '../../commands/command.ts';
 import { arityError } from '../../commands/command-table.ts';
+import { getKeys } from '../../commands/key-positions.ts';
 import { EXEC_UNTIL_WAIT } from '../../commands/transactions/exec.ts';
-import { mayBeTried } from '../../commands/trial/rules.ts';
 import type { Args } from '../../resp/args.ts';
 import { encodeArgs, encodeCommand } from '../../resp/command-encoder.ts';
 import { isError, NO_REPLY, type Reply } from '../../resp/reply.ts';
@@ -32,15 +32,16 @@ interface Parts extends Pick<Shared, 'node' | 'table' | 'statistics' | 'now'> {
   readonly access: Pick<Access, 'rights'>;
 }
 
-interface Member {
+/** Blocking commands of one name that follow each other. */
+interface Pops {
   readonly command: DataCommand;
-  readonly args: Args;
-  readonly waits: boolean;
+  readonly members: readonly Args[];
 }
 
 /**
- * Nothing may follow a blocking command into the log before it has ended. So the blocking commands of a
- * pipeline, and those between them, go as one entry that stops at the first which would wait.
+ * Nothing may follow a blocking command into the log before it has ended. So several in a row go as one
+ * entry, which stops at the first that would wait. No other command joins them, because its effect could not
+ * be put back if their client has gone.
  */
 export class PipelinedPops {
   readonly #host: Parts;
@@ -59,10 +60,11 @@ export class PipelinedPops {
     const members = this.#gather(session, first, first.command);
     if (members.length < 2) return first;
     const command = table.internal(EXEC_UNTIL_WAIT);
-    const steps = members.flatMap(({ args }) => [`${session.db}`, `${args.count}`, args]);
+    const steps = members.flatMap((args) => [`${session.db}`, `${args.count}`, args]);
     const args = decodeCommand(encodeCommand([command.name, '0', ...steps]));
     const request = command.parse(args);
-    const receiver = (): Receiver => new PopsReceiver(this.#host, session, members, now());
+    const pops = { command: first.command, members };
+    const receiver = (): Receiver => new PopsReceiver(this.#host, session, pops, now());
     const internal = new Internal({ command, args, request, receiver, sent: () => {} });
     const task = this.#tasks.task(session, command, args, first.sent, internal);
     return task.slot === first.slot && !isError(request) ? task : first;
@@ -75,38 +77,53 @@ export class PipelinedPops {
     return isServed && replyMode === 'on' && tracking === null;
   }
 
-  /** The commands from the first one to the last blocking one that have arrived and could run now. */
-  #gather(session: Session, first: Task, firstCommand: DataCommand): Member[] {
-    const members: Member[] = [{ command: firstCommand, args: first.args.copy(), waits: true }];
+  /** The arguments of the first command, and of the like ones behind it that have arrived and could run now. */
+  #gather(session: Session, first: Task, command: DataCommand): Args[] {
+    const members = [first.args.copy()];
     const { access, facts } = this.#host;
+    const filled = new Set<string>();
     let bytes = 0;
     for (const args of session.transport.peek?.() ?? []) {
       bytes += args.totalSize();
-      const command = session.port.table.resolve(args);
-      if (members.length === MAX_COMMANDS || bytes > MAX_BYTES || isError(command)) break;
-      if (command.kind === 'local' || command.keys === undefined || command.runsOthers) break;
-      if (!mayBeTried(command) || arityError(command, args) !== null) break;
+      if (members.length === MAX_COMMANDS || bytes > MAX_BYTES) break;
+      if (session.port.table.resolve(args) !== command || arityError(command, args) !== null) break;
       // The gates would record a denial, which is left to the command's own turn.
       if (access.rights(session)?.check(command, args) || allGates(command, session, facts, args))
         break;
       const { slot, waits } = this.#tasks.task(session, command, args, args, null);
-      if (slot !== first.slot || isError(this.#tasks.parse(command, args))) break;
-      members.push({ command, args: args.copy(), waits });
+      const request = this.#tasks.parse(command, args);
+      if (!waits || slot !== first.slot || isError(request)) break;
+      // An element that an earlier one has pushed goes first to the clients that wait for it.
+      for (const key of destinationsOf(command, members.at(-1) as Args)) filled.add(key);
+      if (command.blocking?.keys(request).some((key) => filled.has(key))) break;
+      members.push(args.copy());
     }
-    return members.slice(0, members.findLastIndex(({ waits }) => waits) + 1);
+    return members;
   }
+}
+
+/** The keys of a blocking command that it does not wait for, such as the second one of BLMOVE. */
+function destinationsOf(command: DataCommand, args: Args): string[] {
+  const request = command.parse(args);
+  if (isError(request)) return [];
+  const sources = new Set(command.blocking?.keys(request));
+  const keys = getKeys(command, args).map((position) => args.string(position));
+  // A move within one key pushes what it has taken, and no client waits for a key that has elements.
+  return keys.filter((key) => !sources.has(key));
 }
 
 /** Answers the commands that have run. The connection then goes on with the others, which it has not read. */
 class PopsReceiver implements Receiver {
   readonly #host: Parts;
   readonly #session: Session;
-  readonly #members: readonly Member[];
+  readonly #command: DataCommand;
+  readonly #members: readonly Args[];
   readonly #since: number;
 
-  constructor(host: Parts, session: Session, members: readonly Member[], since: number) {
+  constructor(host: Parts, session: Session, { command, members }: Pops, since: number) {
     this.#host = host;
     this.#session = session;
+    this.#command = command;
     this.#members = members;
     this.#since = since;
     session.stopsReading = true;
@@ -124,7 +141,7 @@ class PopsReceiver implements Receiver {
     session.expectsWait = replies.length < this.#members.length;
     if (isUnknown || this.#mayBeGone) this.#giveUp(replies);
     else if (replies.length > 0) return this.#answer(replies);
-    else this.#host.waiting.hold(session, (this.#members[0] as Member).args, EARLIER_COMMANDS);
+    else this.#host.waiting.hold(session, this.#members[0] as Args, EARLIER_COMMANDS);
     return NO_REPLY;
   }
 
@@ -132,17 +149,15 @@ class PopsReceiver implements Receiver {
   get #mayBeGone(): boolean {
     const { gone, hasHungUp, hasGivenUp } = this.#session;
     const waited = this.#host.now() - this.#since;
-    const isOverdue = ({ command, args }: Member): boolean =>
-      overduePop(command, args, waited) !== null;
+    const isOverdue = (args: Args): boolean => overduePop(this.#command, args, waited) !== null;
     return gone || hasHungUp || hasGivenUp || this.#members.some(isOverdue);
   }
 
   #giveUp(replies: readonly Reply[]): void {
     const session = this.#session;
     for (const [i, reply] of [...replies.entries()].reverse()) {
-      const { command, args } = this.#members[i] as Member;
-      const pop = new PendingReply(session, REPLY_FROM_ELSEWHERE, command);
-      pop.sent = encodeArgs(args);
+      const pop = new PendingReply(session, REPLY_FROM_ELSEWHERE, this.#command);
+      pop.sent = encodeArgs(this.#members[i] as Args);
       session.host.putBack(pop, reply);
     }
     session.closeAfterReply();
@@ -155,10 +170,9 @@ class PopsReceiver implements Receiver {
     session.transport.skip?.(later.length);
     statistics.commands += later.length;
     for (const [i, reply] of later.entries()) {
-      const { command, args } = this.#members[i + 1] as Member;
       session.commands++;
       if (statistics.observer.monitors.isOn)
-        statistics.observer.monitors.show(session, command, args);
+        statistics.observer.monitors.show(session, this.#command, this.#members[i + 1] as Args);
       session.reply(reply);
     }
     return first;

@@ -351,7 +351,8 @@ export class Observer implements Stopwatch, LocalObserver {
         microseconds,
         session,
       );
-    if (transaction !== null && inside.length > 0) return;
+    // Pops that share an entry are no transaction.
+    if (transaction !== null && (inside.length > 0 || args.string(0) === EXEC_UNTIL_WAIT)) return;
     const words = transaction
       ? transactionOf(transaction, ...this.#kept)
       : excerptOf(args, ...this.#kept);

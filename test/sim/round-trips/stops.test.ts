@@ -27,19 +27,49 @@ for (const at of ['leader', 'follower']) {
     const pops = measure(Array(100).fill(['BLPOP', 'q', 1]));
     t.same([pops.replies, pops.entries], [numbers(100).map((n) => ['q', n]), 1]);
 
-    client.pipeline([
-      ['RPUSH', 'q', 'a', 'b'],
-      ['ZADD', 'z', 1.5, 'm'],
-    ]);
+    client.call('RPUSH', 'q', 'a', 'b');
+    const moves = measure(Array(2).fill(['BLMOVE', 'q', 'r', 'LEFT', 'RIGHT', 0]));
+    t.same([moves.replies, moves.entries], [['a', 'b'], 1]);
+
     const mixed = measure([
-      ['BLMOVE', 'q', 'r', 'LEFT', 'LEFT', 0],
-      ['INCR', 'n'],
-      ['BZPOPMIN', 'z', 0],
-      ['BLPOP', 'n', 0],
       ['BRPOP', 'none', 'r', 0],
+      ['BRPOP', 'warm', 0],
+      ['BRPOP', 'r', 0],
     ]);
-    t.match(mixed.replies, ['a', 1, ['z', 'm', '1.5'], /^-WRONGTYPE/, ['r', 'a']]);
+    t.match(mixed.replies, [['r', 'b'], /^-WRONGTYPE/, ['r', 'a']]);
     t.equal(mixed.entries, 1);
+  });
+
+  t.test(`pops at the ${at} do not overtake a client that waits`, async (t) => {
+    const pipelines = [
+      [
+        ['BLPOP', 'a', 1],
+        ['RPUSH', 'q', 'job'],
+        ['BLPOP', 'q', 0.1],
+      ],
+      [
+        ['BLMOVE', 'a', 'q', 'LEFT', 'RIGHT', 1],
+        ['BLMOVE', 'q', 'r', 'LEFT', 'RIGHT', 0.1],
+      ],
+    ];
+    for (const commands of pipelines) {
+      const { client, other, pass } = start(6, at);
+      client.call('RPUSH', 'a', 'job');
+      other.send('BLPOP', 'q', 1);
+      pass(50);
+      t.equal(client.pipeline(commands).at(-1), null);
+      t.same(other.next(), ['q', 'job']);
+    }
+  });
+
+  t.test(`no write runs behind a pop at the ${at} whose client has gone`, async (t) => {
+    const { client, other, pass } = start(7, at);
+    client.call('RPUSH', 'q', ...numbers(5));
+    const pop = ['BLPOP', 'q', 1];
+    client.sendAll([pop, pop, ['LPOP', 'q'], pop]);
+    client.close();
+    pass(500);
+    t.same(other.call('LRANGE', 'q', 0, -1), numbers(5));
   });
 
   t.test(`nothing passes a pop that has to wait, at the ${at}`, async (t) => {
@@ -164,4 +194,13 @@ t.test('in a sharded cluster', async (t) => {
     t.equal(raft.last - before, 0);
     t.same(client.pipeline(['a', 'b', 'b', 'a'].map(call)), [0, 1, 0, 0]);
   });
+});
+
+t.test('the slow log shows the commands that the client has sent', async (t) => {
+  const { client } = start(8, 'leader');
+  client.call('CONFIG', 'SET', 'slowlog-log-slower-than', 0);
+  const pop = ['BLPOP', 'empty', 0.05];
+  client.pipeline([pop, pop, ['XREAD', 'BLOCK', 50, 'STREAMS', 'empty', 0]]);
+  const names = client.call('SLOWLOG', 'GET', 20).map(([, , , [name]]) => name);
+  t.ok(names.includes('XREAD') && !names.includes('EXEC'), names.join(' '));
 });
