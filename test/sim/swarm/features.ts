@@ -24,6 +24,7 @@ import { crossBank } from './clients/cross-group/bank.ts';
 import { crossBatches, crossFlushes } from './clients/cross-group/batches.ts';
 import { crossDeadlines } from './clients/cross-group/deadlines.ts';
 import { crossDraws } from './clients/cross-group/draws.ts';
+import { crossFollowUps } from './clients/cross-group/follow-ups.ts';
 import { crossText } from './clients/cross-group/full-text.ts';
 import { crossIndexOptions } from './clients/cross-group/index-options.ts';
 import { crossLeases } from './clients/cross-group/leases.ts';
@@ -103,7 +104,7 @@ const CROSS_GROUP: readonly Feature[] = [
     autoPlacement,
   ],
   ...[crossPipelines, longPipelines, crossMessages, crossDeadlines, crossFamilies, crossModelled],
-  ...[crossReplies, crossLeases, crossVisitors, crossDraws],
+  ...[crossReplies, crossLeases, crossVisitors, crossDraws, crossFollowUps],
   subscribers,
 ];
 

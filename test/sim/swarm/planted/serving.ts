@@ -143,6 +143,25 @@ export const SERVING_BUGS: Bugs = {
       /^history: out of order/,
     ],
   },
+  /** A write finds nothing to do under a lock whose transaction has been answered. */
+  'trial-passes-lock': {
+    method: [
+      Trials,
+      'attempt',
+      (attempt, replica, ...rest) => {
+        const { ledger } = replica.keyspace.crossGroup;
+        const { hasLocks } = ledger;
+        ledger.hasLocks = false;
+        const result = attempt(replica, ...rest);
+        ledger.hasLocks = hasLocks;
+        return result;
+      },
+    ],
+    caught: [
+      inScenario({ ...BANK, clients: ['cross-follow-ups'], steps: times(4, 'status') }),
+      /reads without the committed transaction|^history: FollowUps/,
+    ],
+  },
   /** The deciding group denies a commit when it is asked. */
   'commit-denied': {
     method: [Ledger, 'inquire', () => false],
