@@ -90,7 +90,7 @@ const CASES = [
     name: 'full lock queue',
     limits: { lockWaiters: 0 },
     before: MSET,
-    reaching: [MSET, ...new Array(8).fill(['INCR', '{a}']), ...new Array(8).fill(['INCR', '{b}'])],
+    reaching: [MSET, ['INCR', '{a}'], ['INCR', '{b}']].flatMap((words) => new Array(8).fill(words)),
   },
 ];
 
