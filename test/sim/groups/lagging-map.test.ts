@@ -97,7 +97,7 @@ t.test('nodes whose disks are full find slots that other groups have moved', asy
   const s = sharded(1, [3, 1, 1], STANDALONE);
   const { nodes } = s.groups[0];
   for (const { machine } of nodes) machine.disk.volume.capacity = 0;
-  new PlainClient(s.simulation, s.leader(0)).send('DEL', `{b}${'x'.repeat(400_000)}`);
+  new PlainClient(s.simulation, s.leader(0)).send('SET', 'b', 'x'.repeat(400_000));
   s.pass(500);
   t.equal(s.move(2, 1, 15495), 'OK');
   for (const [i, node] of nodes.entries()) {

@@ -13,6 +13,7 @@ const LONG_NAME = 'n'.repeat(20_000);
 /** One hash that fills the volumes, and has lost a field of every record. */
 function stuck(size) {
   const cluster = onVolumes(Array(size).fill(CAPACITY));
+  ask(cluster, 'MSET', 'a', '1', LONG_NAME, '1');
   let count = 0;
   for (let refusals = 0; refusals < 3; ) {
     const pairs = Array.from({ length: 40 }, (_, i) => [`${count + i}`, FIELD]);
@@ -26,10 +27,11 @@ function stuck(size) {
   return cluster;
 }
 
-function firstRefusal(cluster, ...words) {
+/** Each command must change something, or it would take no space. */
+function firstRefusal(cluster, wordsOf) {
   for (let i = 0; i < CAPACITY / LONG_NAME.length; i++) {
-    const reply = ask(cluster, ...words);
-    if (reply !== '0') return reply;
+    const reply = ask(cluster, ...wordsOf(i));
+    if (reply !== '1') return reply;
     pass(cluster, 20);
   }
   return 'none';
@@ -43,11 +45,14 @@ for (const [size, freeing, reply] of [
   t.test(`${size} nodes: other writes leave room for ${freeing[0]}`, async (t) => {
     const cluster = stuck(size);
     t.match(ask(cluster, 'INFO', 'persistence'), /rdb_last_bgsave_status:err/);
-    t.equal(firstRefusal(cluster, 'EXPIRE', LONG_NAME, '100'), ONLY_DELETIONS.text);
+    const expire = (i) => ['EXPIRE', LONG_NAME, `${10_000 + i}`];
+    t.equal(firstRefusal(cluster, expire), ONLY_DELETIONS.text);
     t.equal(ask(cluster, 'EVAL', "return redis.call('del', 'a')", '0'), ONLY_DELETIONS.text);
     t.equal(ask(cluster, 'HDEL', 'hash', '1'), '1');
-    t.equal(firstRefusal(cluster, 'HDEL', 'hash', LONG_NAME), ONLY_LARGE_DELETIONS.text);
-    t.equal(ask(cluster, 'DEL', 'absent'), ONLY_LARGE_DELETIONS.text);
+    const deleteField = (i) => ['HDEL', 'hash', `${4 * i + 3}`, LONG_NAME];
+    t.equal(firstRefusal(cluster, deleteField), ONLY_LARGE_DELETIONS.text);
+    t.equal(ask(cluster, 'DEL', 'a'), ONLY_LARGE_DELETIONS.text);
+    t.equal(ask(cluster, 'DEL', 'absent'), '0');
     t.equal(ask(cluster, 'HGET', 'hash', '2'), FIELD);
     t.equal(ask(cluster, ...freeing), reply);
     t.ok(recovers(cluster));

@@ -22,7 +22,8 @@ function leftBehind() {
   const { last } = memberOf(node).raft;
   node.crash('kill');
   while (memberOf(leaderOf(cluster)).raft.firstIndex <= last + 1) {
-    ask(cluster, 'DEL', 'absent'.repeat(3000));
+    ask(cluster, 'SET', 'filler', 'filler'.repeat(3000));
+    ask(cluster, 'DEL', 'filler');
     ask(cluster, 'RAFT.DEBUG', 'COMPACT');
     pass(cluster, 200);
   }
