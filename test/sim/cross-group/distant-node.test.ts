@@ -8,7 +8,7 @@ const ON_THREE_GROUPS = ['MSET', 'a', '1', 'b', '1', 'c', '1'];
 const ON_TWO_GROUPS = ['MSET', 'a', '1', 'b', '1'];
 
 /** Runs clients without pauses, some at a follower that hears everything late. Returns the waits of each. */
-function contend(t, { far, near, options = [] }) {
+function contend(t, { far, near, options = [], time = 3000 }) {
   const { s, follower } = threeGroups(1, [3, 1, 1], options);
   const { simulation } = s;
   const { network } = simulation;
@@ -35,7 +35,7 @@ function contend(t, { far, near, options = [] }) {
   const ofFar = far.map((words) => start(distant, words));
   s.pass(1500);
   const ofNear = near.map((words) => start(s.leader(0), words));
-  s.pass(3000);
+  s.pass(time);
   t.same(errors, []);
   return { far: ofFar, near: ofNear };
 }
@@ -52,8 +52,11 @@ for (const words of [ON_TWO_GROUPS, ['MGET', 'a', 'b']]) {
 }
 
 t.test('a transaction keeps its place through its attempts and groups', async (t) => {
-  const { far } = contend(t, { far: [...Array(4).fill(ON_TWO_GROUPS), ON_THREE_GROUPS], near: [] });
-  t.ok(far.at(-1).count > 0, JSON.stringify(far));
+  const line = [...Array(4).fill(ON_TWO_GROUPS), ON_THREE_GROUPS];
+  // Each of the five takes up to a second, and the one on three groups may be the last in line.
+  const { far } = contend(t, { far: line, near: [], time: 5000 });
+  const most = Math.max(...far.map(({ count }) => count));
+  t.ok(far.at(-1).count >= Math.max(1, most - 1), JSON.stringify(far));
 });
 
 for (const level of [3, 4]) {
