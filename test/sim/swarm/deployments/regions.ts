@@ -65,7 +65,8 @@ async function readWithin(run: Run, random: Prng, node: Node, tag: string, bound
   const reader = new Connection(run, random, {
     node,
     isStandalone: random.chance(0.5),
-    greeting: () => [['READONLY']],
+    // The node of another cluster that has taken this address is no reader, and may refuse the command.
+    greeting: () => (node.isForeign ? [] : [['READONLY']]),
     client: 'readonly',
   });
   const write = async () => {
