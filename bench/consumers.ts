@@ -25,7 +25,7 @@ async function measure(peer: Peer): Promise<void> {
     while (Number((await client.info('clients'))['blocked_clients']) < CONSUMERS)
       await sleep(POLL_MS);
     // A write is answered after all earlier ones are applied.
-    await client.ok('DEL', 'none');
+    await client.ok('INCR', 'fence');
   });
   const { leader: adding } = await costOf({ pids: [peer.pid] }, async () => {
     for (let i = 1; i <= ENTRIES; i++) await client.ok('XADD', 's', `${i}`, 'f', 'v');

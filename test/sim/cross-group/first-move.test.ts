@@ -33,7 +33,10 @@ function lagging(followerReads: string) {
   const { network } = s.simulation;
   const latency = { ...network.options.latency, minimum: 50 };
   network.setLatency(leader.machine.name, follower.machine.name, latency);
-  for (let i = 0; i < 12; i++) s.must(leader, 'DEL', 'x'.repeat(300));
+  for (let i = 0; i < 6; i++) {
+    s.must(leader, 'SET', 'x'.repeat(300), '1');
+    s.must(leader, 'DEL', 'x'.repeat(300));
+  }
   move();
   const isUnaware = () => follower.server.node.replica.keyspace.slots === null;
   return { connect: () => new PlainClient(s.simulation, follower), isUnaware };

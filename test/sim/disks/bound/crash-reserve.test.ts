@@ -11,11 +11,12 @@ testCrashes([
       const ballast = (): number =>
         subject.server?.node.member?.snapshots.reserve.ballast.bytes ?? 0;
       trial.step(['SET', 'a', '1']);
+      trial.ask(subject, ['SET', 'brief', '1']);
       volume.capacity = 6_000_000;
       trial.until('there is ballast', () => subject.machine.running && ballast() > 500_000);
       volume.fill();
       trial.until('it is given up', () => ballast() < 500_000);
-      trial.ask(subject, ['DEL', 'absent']);
+      trial.ask(subject, ['DEL', 'brief']);
       volume.capacity = null;
       trial.until(
         'there is space',
