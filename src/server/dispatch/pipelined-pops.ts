@@ -77,7 +77,7 @@ export class PipelinedPops {
     return isServed && replyMode === 'on' && tracking === null;
   }
 
-  /** The arguments of the first command, and of the like ones behind it that have arrived and could run now. */
+  /** The arguments of the first command, and of the like ones behind it that could run now. */
   #gather(session: Session, first: Task, command: DataCommand): Args[] {
     const members = [first.args.copy()];
     const { access, facts } = this.#host;
