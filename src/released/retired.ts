@@ -22,6 +22,8 @@ import { Server as BareServer, type ServerSetup } from '../server/server.ts';
 import type { Session } from '../server/session/session.ts';
 import { type Answer, type Question, readQuestionFrame } from '../server/status/questions.ts';
 import { formatRanges, without } from '../slots/ranges.ts';
+import type { BlobIo } from '../world/blobs/io.ts';
+import { realBlobIo as currentBlobIo } from '../world/blobs/real-io.ts';
 import { USUAL_FLAGS } from '../world/service/compiler-flags.ts';
 import type { Files } from '../world/world.ts';
 
@@ -172,3 +174,21 @@ export function holdsArray(payload: Buffer): boolean {
 
 /** The server reads this bound from `LIMITS.outcomeBytes`. */
 export const MAX_OUTCOME_BYTES: number = 16 * 1024 * 1024;
+
+/** The server uses `readInto` instead of `read`. */
+export const realBlobIo: BlobIo & { read: typeof readBlob } = {
+  ...currentBlobIo,
+  read: readBlob,
+};
+
+function readBlob(
+  path: string,
+  position: number,
+  length: number,
+  done: (error: Error | null, bytes: Buffer | null) => void,
+): void {
+  const bytes = Buffer.allocUnsafe(length);
+  currentBlobIo.readInto(path, position, [bytes], (error, bytesRead) =>
+    done(error, bytesRead === null ? null : bytes.subarray(0, bytesRead)),
+  );
+}

@@ -1,5 +1,6 @@
 import { damagedStore, type SnapshotStoreError } from '../level-errors.ts';
 import type { Pointers } from './catalog.ts';
+import { allocate, type Extent, extentsOf } from './extents.ts';
 import { type BlobIo, blobName } from './io.ts';
 import { type Pointer, sumOf } from './pointer.ts';
 import type { BlobFile, BlobUsage } from './usage.ts';
@@ -9,14 +10,6 @@ export interface Blob {
   readonly name: string;
   readonly value: Buffer;
   readonly sum: number;
-}
-
-/** Neighbours in a file, which are read together. `members` index the pointers asked for. */
-interface Extent {
-  readonly file: number;
-  readonly start: number;
-  end: number;
-  readonly members: number[];
 }
 
 /** Reads, writes and removes the blob files of one store. Only reads may overlap other calls. */
@@ -77,32 +70,32 @@ export class BlobFiles {
   read(pointers: readonly Pointer[], done: (error: Error | null, values: Buffer[]) => void): void {
     const values = new Array<Buffer>(pointers.length);
     const extents = extentsOf(pointers);
-    const take = ({ file, start, members }: Extent, bytes: Buffer): Error | null => {
-      for (const member of members) {
-        const { offset, length, sum } = pointers[member] as Pointer;
-        const value = bytes.subarray(offset - start, offset - start + length);
-        if (value.length < length || sumOf(value) !== sum) {
-          const what = value.length < length ? 'is cut short' : 'does not match its checksum';
-          return this.damaged(`the value at byte ${offset} of ${blobName(file)} ${what}`);
-        }
-        values[member] = value;
-      }
-      return null;
-    };
     const step = (error: Error | null): void => {
       const extent = extents.shift();
       if (error !== null || extent === undefined) {
         done(error, error === null ? values : []);
         return;
       }
-      const { file, start, end } = extent;
-      this.#io.read(this.#pathOf(file), start, end - start, (failed, bytes) => {
+      const { file, start } = extent;
+      const into = allocate(extent, values);
+      this.#io.readInto(this.#pathOf(file), start, into, (failed, bytesRead) => {
         const isMissing = failed !== null && 'code' in failed && failed.code === 'ENOENT';
         if (isMissing) step(this.damaged(`${blobName(file)} is missing`));
-        else step(bytes === null ? failed : take(extent, bytes));
+        else step(bytesRead === null ? failed : this.#verify(extent, values, start + bytesRead));
       });
     };
     step(null);
+  }
+
+  /** Checks the values of an extent that was read up to the position `end`. */
+  #verify({ file, members }: Extent, values: readonly Buffer[], end: number): Error | null {
+    for (const [place, { offset, length, sum }] of members) {
+      const isShort = offset + length > end;
+      if (!isShort && sumOf(values[place] as Buffer) === sum) continue;
+      const what = isShort ? 'is cut short' : 'does not match its checksum';
+      return this.damaged(`the value at byte ${offset} of ${blobName(file)} ${what}`);
+    }
+    return null;
   }
 
   /** Removes the files that nobody needs. One that cannot be removed is tried again by the next call. */
@@ -141,19 +134,4 @@ export class BlobFiles {
   #pathOf(file: number): string {
     return `${this.#folder}/${blobName(file)}`;
   }
-}
-
-function extentsOf(pointers: readonly Pointer[]): Extent[] {
-  const sorted = [...pointers.entries()].sort(
-    ([, a], [, b]) => a.file - b.file || a.offset - b.offset,
-  );
-  const extents: Extent[] = [];
-  for (const [member, { file, offset, length }] of sorted) {
-    const last = extents.at(-1);
-    if (last?.file === file && last.end === offset) {
-      last.end += length;
-      last.members.push(member);
-    } else extents.push({ file, start: offset, end: offset + length, members: [member] });
-  }
-  return extents;
 }

@@ -14,12 +14,12 @@ export interface BlobIo {
    * and the name are durable. On failure it tries to give back the space.
    */
   append(path: string, pieces: readonly Buffer[], position: number, done: Done): void;
-  /** `bytes` are fewer than `length` if the file ends before. */
-  read(
+  /** Fills the buffers one after another. It reads fewer bytes only if the file ends before. */
+  readInto(
     path: string,
     position: number,
-    length: number,
-    done: (error: Error | null, bytes: Buffer | null) => void,
+    into: readonly Buffer[],
+    done: (error: Error | null, bytesRead: number | null) => void,
   ): void;
   /** A missing file is no error. The file may be back after a power failure. */
   remove(path: string, done: Done): void;

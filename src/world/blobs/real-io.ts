@@ -19,7 +19,8 @@ export const realBlobIo: BlobIo = {
   sizes: (folder, done) => settle(folder, sizes(folder), done),
   append: (path, pieces, position, done) =>
     settle(dirname(path), append(path, pieces, position), done),
-  read: (path, position, length, done) => settle(dirname(path), read(path, position, length), done),
+  readInto: (path, position, into, done) =>
+    settle(dirname(path), readInto(path, position, into), done),
   remove: (path, done) => settle(dirname(path), fs.rm(path, { force: true }), done),
 };
 
@@ -51,17 +52,18 @@ async function append(path: string, pieces: readonly Buffer[], position: number)
   if (position === 0) await syncFolder(dirname(path));
 }
 
-async function read(path: string, position: number, length: number): Promise<Buffer> {
+async function readInto(path: string, position: number, into: readonly Buffer[]): Promise<number> {
   const file = await fs.open(path, 'r');
   try {
-    const bytes = Buffer.allocUnsafe(length);
+    let rest: readonly Uint8Array[] = into;
     let filled = 0;
-    while (filled < length) {
-      const { bytesRead } = await file.read(bytes, filled, length - filled, position + filled);
+    while (rest.length > 0) {
+      const { bytesRead } = await file.readv(rest, position + filled);
       if (bytesRead === 0) break;
+      rest = withoutFirst(rest, bytesRead);
       filled += bytesRead;
     }
-    return bytes.subarray(0, filled);
+    return filled;
   } finally {
     await file.close();
   }

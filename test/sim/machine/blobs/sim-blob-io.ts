@@ -47,11 +47,14 @@ export class SimBlobIo implements BlobIo {
     });
   }
 
-  read(path: string, position: number, length: number, done: Answer<Buffer>): void {
+  readInto(path: string, position: number, into: readonly Buffer[], done: Answer<number>): void {
     this.#attempt(done, () => {
-      const bytes = Buffer.alloc(length);
+      const bytes = Buffer.alloc(into.reduce((sum, { length }) => sum + length, 0));
       const file = this.#files.open(path, { create: false });
-      return bytes.subarray(0, file.read(bytes, 0, length, position));
+      const bytesRead = file.read(bytes, 0, bytes.length, position);
+      let at = 0;
+      for (const buffer of into) at += bytes.copy(buffer, 0, at);
+      return bytesRead;
     });
   }
 
