@@ -16,11 +16,20 @@ export interface RecordSink {
   tombstone(at: RecordPlace): void;
 }
 
-/** The record of part `part` of `id` in snapshot `snapshot`. */
-export interface RecordPlace {
+/**
+ * The record of part `part` of `id` in snapshot `snapshot`. It is a class because V8 changes the layout of
+ * such objects when it meets a large id. Compiled literals keep the old one, and each use must convert them.
+ */
+export class RecordPlace {
   readonly id: number;
   readonly part: number;
   readonly snapshot: number;
+
+  constructor(id: number, part: number, snapshot: number) {
+    this.id = id;
+    this.part = part;
+    this.snapshot = snapshot;
+  }
 }
 
 /** Parts of dead values handled per step. */
@@ -122,7 +131,7 @@ export class SnapshotWriting {
     const { snapshot } = this;
     if (!isThere) {
       const hasRecord = parts.writtenIn(part) !== 0;
-      if (hasRecord) this.#sink.tombstone({ id: parts.id, part, snapshot });
+      if (hasRecord) this.#sink.tombstone(new RecordPlace(parts.id, part, snapshot));
       this.#replace(parts, part, NO_RECORD, hasRecord);
       parts.wasGone(part);
       this.#shrunk.add(parts);
@@ -131,7 +140,7 @@ export class SnapshotWriting {
     const payload = bytes.view();
     this.written++;
     this.writtenBytes += payload.length;
-    const sum = this.#sink.put({ id: parts.id, part, snapshot }, payload);
+    const sum = this.#sink.put(new RecordPlace(parts.id, part, snapshot), payload);
     this.#replace(parts, part, { snapshot, sum, bytes: payload.length });
   }
 
@@ -168,7 +177,7 @@ export class SnapshotWriting {
     const places: RecordPlace[] = [];
     for (const { parts, part, before, tombstone } of this.#replaced.backwards()) {
       if (tombstone || parts.writtenIn(part) === snapshot)
-        places.push({ id: parts.id, part, snapshot });
+        places.push(new RecordPlace(parts.id, part, snapshot));
       parts.wrote(part, before);
     }
     for (const { parts, part } of this.#replaced.forwards()) parts.before(part);
@@ -185,9 +194,9 @@ function* superseded(
 ): Iterable<RecordPlace> {
   for (const { parts, part, before, tombstone } of replaced) {
     const { id } = parts;
-    if (before.snapshot !== 0) yield { id, part, snapshot: before.snapshot };
+    if (before.snapshot !== 0) yield new RecordPlace(id, part, before.snapshot);
     // After the record it stands for, so that it is not deleted before that.
-    if (tombstone) yield { id, part, snapshot };
+    if (tombstone) yield new RecordPlace(id, part, snapshot);
   }
 }
 

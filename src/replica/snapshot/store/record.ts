@@ -1,6 +1,6 @@
 import { crc32c } from '../../../../raftlog/index.ts';
 import { reseededCrc32c } from '../../../base/crc-reseed.ts';
-import type { RecordPlace } from '../../../keyspace/snapshot/writing.ts';
+import { RecordPlace } from '../../../keyspace/snapshot/writing.ts';
 import type { SnapshotEntry, SnapshotRange } from '../../../world/snapshot-store.ts';
 
 /**
@@ -121,7 +121,7 @@ export function readPiece({ key, value }: SnapshotEntry): Piece | string {
   }
   const pieces = value.readUInt16LE(SUM_BYTES);
   const bytes = value.subarray(VALUE_HEAD_BYTES);
-  return { place: { id, part, snapshot }, piece, pieces, sum, bytes };
+  return { place: new RecordPlace(id, part, snapshot), piece, pieces, sum, bytes };
 }
 
 /** All records of a generation, or those with ids from `firstId` on, before `endId`. */
@@ -131,8 +131,8 @@ export function recordRange(
   endId: number = 2 ** 48 - 1,
 ): SnapshotRange {
   return {
-    from: recordKey(generation, { id: firstId, part: 0, snapshot: 0 }, 0),
-    to: recordKey(generation, { id: endId, part: 0, snapshot: 0 }, 0),
+    from: recordKey(generation, new RecordPlace(firstId, 0, 0), 0),
+    to: recordKey(generation, new RecordPlace(endId, 0, 0), 0),
   };
 }
 
