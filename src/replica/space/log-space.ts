@@ -85,9 +85,14 @@ export class LogSpace {
     return growthRefusal !== null && this.#setup.raft.acceptsProposals ? growthRefusal : null;
   }
 
-  /** Whether the lack of disk space keeps some writes out of the log. */
-  get isShortOfRoom(): boolean {
-    return this.growthRefusal !== null || this.verdict.leastGain !== 0;
+  /** Whether the state of a disk keeps some or all writes out of the log. */
+  get refusesSome(): boolean {
+    return this.refusal !== null || this.growthRefusal !== null || this.#verdict.leastGain !== 0;
+  }
+
+  /** The bounds for a single entry. Unlike the rest of the verdict, no write changes them before the poll. */
+  get entryBounds(): Pick<Verdict, 'largestEntry' | 'leastGain'> {
+    return this.#verdict;
   }
 
   get status(): DiskState {

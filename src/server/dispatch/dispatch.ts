@@ -276,7 +276,7 @@ export class Dispatcher {
   }
 
   #diskRefusal(replica: Replica, session: Session, command: Task['command']): Route | null {
-    const refusal = diskGate(command, this.#host.facts);
+    const refusal = replica.space.refusesSome ? diskGate(command, this.#host.facts) : null;
     if (refusal === null) return null;
     // It gets its trial once its client's earlier entries are applied.
     if (session.lastWrite > replica.applied && session.pending > 0) return EARLIER_COMMANDS;

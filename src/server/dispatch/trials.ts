@@ -58,29 +58,35 @@ export class Trials {
     const { command, args } = task;
     // Behind its client's own entry, it must see that. It loses nothing by sharing that entry's commit.
     if (session.lastWrite > replica.applied || command.kind === 'local') return ENTRY;
-    const { logRefusal } = this.#host.facts;
-    const isLastResort = logRefusal !== null || replica.space.isShortOfRoom;
+    const isLastResort = replica.space.refusesSome;
     const form = formOf(command, args);
     if (command.kind === 'write' && !isLastResort) {
       // A pop either takes an element or joins the queue of those that wait.
       if (task.waits) return ENTRY;
-      if (!this.history.isPromising(form) && !this.#beginsPipeline(session))
+      if (!this.history.isPromising(form) && !this.#beginsPipeline(replica, session))
         return { kind: 'entry', form };
     }
+    return this.#try(replica, session, { task, command, request, isLastResort }, form);
+  }
+
+  #try(replica: Replica, session: Session, attempt: Attempt, form: number): TrialResult {
+    const { task, command, request } = attempt;
     if (isError(request) || !this.#isAllowed(replica, session, task, command, request))
       return ENTRY;
     this.#host.reads.runEarly(session);
     const startedAt = this.#host.now();
-    const result = this.#run(replica, session, { task, command, request, isLastResort });
+    const result = this.#run(replica, session, attempt);
     if (result.kind === 'entry') this.history.missed(form, this.#host.now() - startedAt);
     else this.history.hit(form);
     return result;
   }
 
-  #beginsPipeline({ transport, pending }: Session): boolean {
+  /** While other clients' entries are on their way, a pipeline's own would only share their commit. */
+  #beginsPipeline({ proposals }: Replica, { transport, pending }: Session): boolean {
     return (
-      transport.hasMoreInput === true &&
+      proposals.count === 0 &&
       pending === 0 &&
+      transport.hasMoreInput === true &&
       this.history.mayTryPipeline(this.#host.now())
     );
   }

@@ -85,7 +85,7 @@ export class Writes {
     pending: PendingReply,
     args: Args,
   ): ErrorReply | null {
-    const { largestEntry, leastGain } = space.verdict;
+    const { largestEntry, leastGain } = space.entryBounds;
     if (args.end(args.count - 1) - args.start(0) > largestEntry) return NO_SPACE_FOR_ENTRY;
     const { command } = pending;
     if (leastGain === 0 || command.kind === 'local') return null;
