@@ -69,6 +69,7 @@ export class BlockedReads {
     const left =
       timeout === 0 ? Number.POSITIVE_INFINITY : timeout - this.#waited(replica, pending);
     const keys = command.blocking.keys(request);
+    this.#host.reads.runner.lookUp(command, db, keys);
     const deadline = replica.clock.read() + left;
     const id = ++this.#lastId as Waiter['id'];
     const waiter = { id, db, command, request, keys, deadline, origin: null };

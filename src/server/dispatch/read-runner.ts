@@ -96,6 +96,14 @@ export class ReadRunner {
     return result;
   }
 
+  /** The run of a read that begins to wait is not kept. As in Redis, its hits and misses still show. */
+  lookUp(command: DataCommand, db: number, keys: readonly string[]): void {
+    const { keyspace } = this.#replica;
+    keyspace.narrator?.begins(command);
+    for (const key of keys) keyspace.database(db).lookupRead(key, keyspace.clock);
+    this.#publish();
+  }
+
   #publish(): void {
     const { outbox } = this.#replica.keyspace;
     if (!outbox.isEmpty) this.#host.pubsub.publish(outbox.take());

@@ -54,6 +54,16 @@ for (const mode of ['read', 'write'])
     t.match(info.cmdstat_hget, /^calls=10,.*failed_calls=10$/);
   });
 
+for (const at of ['leader', 'follower'])
+  t.test(`an XREAD that waits at the ${at} misses its key once`, async (t) => {
+    const { client, seen } = watched(5, at);
+    client.call('GET', 'w');
+    t.equal(client.call('XREAD', 'BLOCK', 50, 'STREAMS', 'absent', '$'), null);
+    const { events, info } = seen();
+    t.equal(events, 1);
+    t.match(info.cmdstat_xread, /^calls=1,/);
+  });
+
 t.test('a follower counts a write that has no entry', async (t) => {
   const { client, seen } = watched(3, 'follower');
   client.pipeline([
