@@ -26,7 +26,7 @@ import type { WaitingList } from './waiting.ts';
 const MAX_COMMANDS = 256;
 const MAX_BYTES: number = 64 * 1024;
 
-interface Parts extends Pick<Shared, 'node' | 'table' | 'statistics' | 'now'> {
+interface Parts extends Pick<Shared, 'node' | 'settings' | 'table' | 'statistics' | 'now'> {
   readonly waiting: WaitingList;
   readonly facts: NodeFacts;
   readonly access: Pick<Access, 'rights'>;
@@ -54,9 +54,11 @@ export class PipelinedPops {
 
   /** Returns the task of that entry, or the given one if no second blocking command can join it. */
   join(session: Session, first: Task): Task {
-    const { node, table, now } = this.#host;
+    const { node, settings, table, now } = this.#host;
     if (first.command.kind === 'local' || first.slot === SEVERAL_SLOTS) return first;
     if (node.level < FIFTH_LEVEL || !this.#mayJoin(session)) return first;
+    // Joined, they would need a majority.
+    if (first.command.kind === 'read' && settings.raftQuorumReads === 'no') return first;
     const members = this.#gather(session, first, first.command);
     if (members.length < 2) return first;
     const command = table.internal(EXEC_UNTIL_WAIT);

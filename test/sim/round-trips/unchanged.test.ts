@@ -201,6 +201,16 @@ t.test('EVAL_RO needs no majority for its script, if reads need none', async (t)
   t.ok(g.cluster.simulation.now - since < 100);
 });
 
+t.test('nor do pipelined XREADs that could block', async (t) => {
+  const g = start(10, ['--raft.quorum-reads', 'no']);
+  g.direct.call('XADD', 'events', '1-1', 'f', 'v');
+  cutOff(g, g.leader);
+  const read = ['XREAD', 'BLOCK', 1000, 'STREAMS', 'events', 0];
+  const since = g.cluster.simulation.now;
+  t.same(g.direct.pipeline([read, read]), Array(2).fill([['events', [['1-1', ['f', 'v']]]]]));
+  t.ok(g.cluster.simulation.now - since < 100);
+});
+
 t.test('a command sees a transaction across groups as soon as that is answered', async (t) => {
   const { s, connect } = threeGroups(11, [3, 3, 3]);
   const [client, other] = [connect(), connect(s.leader(1))];
@@ -236,8 +246,7 @@ t.test('a script that an EVAL_RO has brought is found by the command behind it',
 t.test('with little disk space, they also work behind a deletion', async (t) => {
   const { leader, direct, relayed } = start(13);
   direct.call('RPUSH', 'q', 'a', 'b');
-  const { facts } = leader.server;
-  Object.defineProperty(facts, 'growthRefusal', { get: () => DISK_LOW, set: () => {} });
+  Object.defineProperty(leader.server.node.replica.space, 'growthRefusal', { value: DISK_LOW });
   for (const client of [direct, relayed]) {
     const replies = client.pipeline([['LPOP', 'q'], LOCK, ['SET', 'free', 1]]);
     t.match(replies, [/^[ab]$/, null, /^-MISCONF/]);
