@@ -1,6 +1,8 @@
 /** A pipeline stops only where a command has to wait. */
+
 import t from 'tap';
 import { threeGroups } from '../cross-group/three-groups.ts';
+import { cutOff } from '../failover/in-doubt.ts';
 import { group } from '../standalone/plain-client.ts';
 
 const numbers = (count) => Array.from({ length: count }, (_, i) => `${i}`);
@@ -204,3 +206,16 @@ t.test('the slow log shows the commands that the client has sent', async (t) => 
   const names = client.call('SLOWLOG', 'GET', 20).map(([, , , [name]]) => name);
   t.ok(names.includes('XREAD') && !names.includes('EXEC'), names.join(' '));
 });
+
+for (const at of ['leader', 'follower'])
+  t.test(`WAIT at the ${at} counts the copies of a write that was still on its way`, async (t) => {
+    const g = group(9);
+    const client = g.connect(at === 'leader' ? g.leader : g.followers[0]);
+    const pipeline = [
+      ['SET', 'w', 1],
+      ['WAIT', 2, 100],
+    ];
+    t.same(client.pipeline(pipeline), ['OK', 2]);
+    cutOff(g, g.followers[1]);
+    t.same(client.pipeline(pipeline), ['OK', 1]);
+  });
