@@ -163,7 +163,7 @@ export class BlockedReads {
     const error = isError ? UNBLOCKED_BY_CLIENT : null;
     observer.enter(pending, NO_INDEX, false);
     if (observer.stop(command, observer.start(command, true), error))
-      observer.explain(decodeCommand(pending.sent as Buffer), pending);
+      observer.explain(decodeCommand(pending.observed ?? (pending.sent as Buffer)), pending);
     observer.leave();
     return error ?? (command.kind === 'local' ? null : (command.blocking?.timedOut ?? null));
   }

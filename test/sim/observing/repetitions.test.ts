@@ -64,6 +64,13 @@ for (const at of ['leader', 'follower'])
     t.match(info.cmdstat_xread, /^calls=1,/);
   });
 
+t.test('the slow log shows an XREAD that has timed out as it was sent', async (t) => {
+  const { client } = watched(6, 'leader');
+  const read = ['XREAD', 'BLOCK', '50', 'STREAMS', 'absent', '$'];
+  client.call(...read);
+  t.same(client.call('SLOWLOG', 'GET', 1)[0][3], read);
+});
+
 t.test('a follower counts a write that has no entry', async (t) => {
   const { client, seen } = watched(3, 'follower');
   client.pipeline([
