@@ -27,6 +27,8 @@ export class HistoryFile {
   readonly #path: string;
   readonly #warn: (text: string) => void;
   readonly #bytes: Buffer = Buffer.alloc(COPY_BYTES);
+  /** Open from a write until the next sync, so a file that someone has deleted is soon made again. */
+  #file: File | null = null;
   #written: History = NO_HISTORY;
   #synced: History = NO_HISTORY;
   /** The copy that is written. The other is durable, so a torn write leaves one. */
@@ -49,7 +51,8 @@ export class HistoryFile {
     this.#attempt(() => {
       if (!this.#files.exists(this.#path)) return;
       const bytes = Buffer.alloc(2 * COPY_BYTES);
-      this.#use((file) => file.read(bytes, 0, bytes.length, 0));
+      this.#open().read(bytes, 0, bytes.length, 0);
+      this.close();
       const first = this.#decode(bytes.subarray(0, COPY_BYTES));
       const second = this.#decode(bytes.subarray(COPY_BYTES));
       this.#copy = first.index > second.index ? 1 : 0;
@@ -83,10 +86,22 @@ export class HistoryFile {
   remove(): void {
     if (this.#written.index === 0) return;
     this.#attempt(() => {
+      this.close();
       if (this.#files.exists(this.#path)) this.#files.remove(this.#path);
       this.#files.syncDirectory(folderOf(this.#path));
       this.#written = NO_HISTORY;
     });
+  }
+
+  close(): void {
+    const file = this.#file;
+    this.#file = null;
+    file?.close();
+  }
+
+  #open(create = false): File {
+    this.#file ??= this.#files.open(this.#path, { create });
+    return this.#file;
   }
 
   #write(history: History): void {
@@ -94,18 +109,17 @@ export class HistoryFile {
     for (const [i, value] of historyNumbers(history).entries())
       bytes.writeDoubleLE(value, NUMBERS_AT + i * NUMBER_BYTES);
     bytes.writeUInt32LE(checksumOf(bytes), MAGIC.length);
-    const isNew = !this.#files.exists(this.#path);
-    if (isNew) this.#files.open(this.#path, { create: true }).close();
-    this.#use((file) =>
-      isNew ? file.write([bytes, bytes], 0) : file.write([bytes], this.#copy * COPY_BYTES),
-    );
-    if (isNew) this.#files.syncDirectory(folderOf(this.#path));
+    if (this.#file === null && !this.#files.exists(this.#path)) {
+      this.#open(true).write([bytes, bytes], 0);
+      this.#files.syncDirectory(folderOf(this.#path));
+    } else this.#open().write([bytes], this.#copy * COPY_BYTES);
     this.#written = history;
   }
 
   #sync(): void {
     const history = this.#written;
-    const file = this.#files.open(this.#path, { create: false });
+    const file = this.#open();
+    this.#file = null;
     this.#isSyncing = true;
     file.syncCallback((error) => {
       this.#isSyncing = false;
@@ -116,19 +130,11 @@ export class HistoryFile {
     });
   }
 
-  #use(action: (file: File) => void): void {
-    const file = this.#files.open(this.#path, { create: false });
-    try {
-      action(file);
-    } finally {
-      file.close();
-    }
-  }
-
   #attempt(action: () => void): void {
     try {
       action();
     } catch (error) {
+      this.close();
       if (this.#hasWarned) return;
       this.#hasWarned = true;
       this.#warn(

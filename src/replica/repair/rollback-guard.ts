@@ -129,6 +129,7 @@ export class RollbackGuard {
   stop(): void {
     this.#update();
     this.#save(Number.POSITIVE_INFINITY);
+    this.#file?.close();
   }
 
   /** A node without peers has nobody to compare with, and writes no file. */
