@@ -120,7 +120,7 @@ export class Dispatcher {
   #check(session: Session, command: Task['command'], args: Args): void {
     const { statistics, facts } = this.#host;
     const { observer } = statistics;
-    const isRepeat = command === session.repeatable;
+    const isRepeat = command === session.repeatable && (command.kind === 'read' || this.#hasRoom);
     if (!isRepeat) session.repeatable = null;
     const refusal =
       arityError(command, args) ?? (isRepeat ? null : allGates(command, session, facts, args));
@@ -135,10 +135,10 @@ export class Dispatcher {
     observer.large.received(session, command, args);
     session.lastCommand = command.name;
     if (isRepeat) {
-      // The read takes the route of the one before it (`repeats.ts`).
-      const pending = this.#tasks.plainRead(session, command, args);
+      // It takes the route of the one before it (`repeats.ts`).
+      const pending = this.#tasks.repeated(session, command, args);
       session.replies.enqueue(pending);
-      this.#appendOrRead(pending, args, true);
+      this.#appendOrRead(pending, args, command.kind === 'read');
     } else if (session.transaction !== null && command.immediate !== true) {
       this.#queue(session, command, args);
     } else if (command.kind === 'local') {
@@ -148,6 +148,11 @@ export class Dispatcher {
       const task = this.#tasks.task(session, command, args, args, null);
       this.#route(session, task.waits ? this.#pops.join(session, task) : task);
     }
+  }
+
+  /** Whether neither memory nor disk space nor the backlog of entries stops a write. */
+  get #hasRoom(): boolean {
+    return this.#host.facts.growthRefusal === null && !this.#host.backpressure.isOn;
   }
 
   /** Keeps a command for EXEC. */
@@ -224,7 +229,7 @@ export class Dispatcher {
 
   /** On the leader: parses the command, and gives it its place among its client's replies. */
   #admit(session: Session, task: Task): void {
-    const { interceptors, access } = this.#host;
+    const { interceptors } = this.#host;
     const replica = this.#replica();
     assert(
       session.proxied?.isIdle !== false,
@@ -243,7 +248,11 @@ export class Dispatcher {
       return;
     }
     this.#appendOrRead(this.#enqueue(session, task, request), task.args, true);
-    if (session.pending > 1 && isRepeatable(replica, session, task, access))
+    this.#allowRepeats(replica, session, task);
+  }
+
+  #allowRepeats(replica: Replica, session: Session, task: Task): void {
+    if (session.pending > 1 && isRepeatable(replica, session, task, this.#host.access))
       session.repeatable = task.command;
   }
 
@@ -272,6 +281,8 @@ export class Dispatcher {
       const pending = this.#enqueue(session, task, request);
       pending.form = result.form;
       this.#appendOrRead(pending, args, false);
+      // Behind its client's own entry, the next one would get no trial.
+      if (session.lastWrite > replica.applied) this.#allowRepeats(replica, session, task);
     }
   }
 

@@ -9,6 +9,7 @@ import type { Task } from './task.ts';
 /**
  * A feature's say in the path of a dataset command. Interceptors are asked in the order of the features, and
  * the first answer counts. Every command passes them, so one that has nothing to do must return at once.
+ * Only a pipeline's repetitions of a plain command do not (`repeats.ts`).
  */
 export interface Interceptor {
   /** Returns where the command goes, or null if it goes its usual way. */

@@ -4,8 +4,9 @@ import type { Session } from '../session/session.ts';
 import type { Task } from './task.ts';
 
 /**
- * A read has been queued on this leader. Returns whether its gates and route did not depend on its arguments.
- * Then they also hold for the same command right behind it, because queueing a read changes nothing.
+ * A read has been queued on this leader, or a write appended. Returns whether its gates and route did not
+ * depend on its arguments. Then they also hold for the same command right behind it, because nothing is
+ * applied in between. Only the room for another write must be checked again.
  */
 export function isRepeatable(
   replica: Replica,
@@ -13,12 +14,15 @@ export function isRepeatable(
   { command, isRead, internal, args, sent }: Task,
   access: { rights(session: Session): object | null },
 ): boolean {
-  if (!isRead || command.kind !== 'read' || internal !== null || args !== sent) return false;
+  if (command.kind === 'local' || internal !== null || args !== sent) return false;
   if (command.hasSeveralKeys === true || command.blocking !== undefined || checksRights(command))
     return false;
+  const isPlain = isRead
+    ? command.flags.includes('readonly')
+    : command.flags.includes('write') && command.keys !== undefined;
   return (
+    isPlain &&
     session.transport.kind === 'socket' &&
-    command.flags.includes('readonly') &&
     replica.keyspace.slots === null &&
     replica.raft.acceptsProposals &&
     access.rights(session) === null

@@ -94,8 +94,8 @@ export class TaskMaker {
     return pending;
   }
 
-  /** Creates that object for a repeated read, which needs no task (`repeats.ts`), and parses the read. */
-  plainRead(session: Session, command: Task['command'], args: Args): PendingReply {
+  /** Creates that object for a repeated command, which needs no task (`repeats.ts`), and parses it. */
+  repeated(session: Session, command: Task['command'], args: Args): PendingReply {
     const pending = new PendingReply(
       session,
       REPLY_FROM_ELSEWHERE,

@@ -83,7 +83,7 @@ export class Session implements LocalSession {
   /** The client has sent MONITOR. */
   isMonitor = false;
   lastCommand = 'NULL';
-  /** The last command, if it is a read whose repetition can skip the checks (`dispatch/repeats.ts`). */
+  /** The last command, if its repetition can skip the checks (`dispatch/repeats.ts`). */
   repeatable: object | null = null;
   commands = 0;
   /** The number of commands that the client's scripts have run. */
