@@ -171,15 +171,19 @@ t.test('a log that is too long is cut by itself, once nothing forbids it', async
 });
 
 t.test('the nodes take their checkpoints one after another', async (t) => {
-  const { cluster, leader, followers } = formed(31, 3);
+  const { cluster, simulation, leader, followers } = formed(31, 3);
   const nodes = [leader, ...followers].map((node) => new NodeConsole(cluster, node));
   for (const node of nodes) node.ask('CONFIG SET raft.log-max-file-size 2000000');
-  for (let i = 0; i < 450; i++) nodes[0]?.ask(`SET k ${'x'.repeat(5000)}`);
+  for (let i = 0; i < 450; i++) {
+    nodes[0]?.ask(`SET k ${'x'.repeat(5000)}`);
+    // A follower that gets its entries in delayed batches would pass its limit by a whole batch.
+    simulation.run(simulation.now + 30);
+  }
   cluster.converge();
   const [last = 0, middle = 0, first = 0] = nodes.map((node) =>
     Number(node.info('raft_snapshot_last_idx')),
   );
-  t.ok(first > 340 && middle > first + 10 && last > middle + 10, `${[first, middle, last]}`);
+  t.ok(first > 340 && middle > first + 15 && last > middle + 15, `${[first, middle, last]}`);
 });
 
 t.test('a cut that keeps megabytes, and syncs them in steps, keeps all of them', async (t) => {
