@@ -27,7 +27,7 @@ export class HistoryFile {
   readonly #path: string;
   readonly #warn: (text: string) => void;
   readonly #bytes: Buffer = Buffer.alloc(COPY_BYTES);
-  /** Open from a write until the next sync, so a file that someone has deleted is soon made again. */
+  /** The file stays open from a write to the next sync. The write after that notices if it was deleted. */
   #file: File | null = null;
   #written: History = NO_HISTORY;
   #synced: History = NO_HISTORY;

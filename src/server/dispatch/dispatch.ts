@@ -135,7 +135,7 @@ export class Dispatcher {
     observer.large.received(session, command, args);
     session.lastCommand = command.name;
     if (isRepeat) {
-      // It takes the route of the one before it (`repeats.ts`).
+      // The command takes the route of the one before it (`repeats.ts`).
       const pending = this.#tasks.repeated(session, command, args);
       session.replies.enqueue(pending);
       this.#appendOrRead(pending, args, command.kind === 'read');
@@ -281,7 +281,7 @@ export class Dispatcher {
       const pending = this.#enqueue(session, task, request);
       pending.form = result.form;
       this.#appendOrRead(pending, args, false);
-      // Behind its client's own entry, the next one would get no trial.
+      // A repetition skips its trial, which is right only behind an entry of the same client.
       if (session.lastWrite > replica.applied) this.#allowRepeats(replica, session, task);
     }
   }

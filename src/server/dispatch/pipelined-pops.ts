@@ -57,7 +57,7 @@ export class PipelinedPops {
     const { node, settings, table, now } = this.#host;
     if (first.command.kind === 'local' || first.slot === SEVERAL_SLOTS) return first;
     if (node.level < FIFTH_LEVEL || !this.#mayJoin(session)) return first;
-    // Joined, they would need a majority.
+    // Joined reads count as a write, which needs a majority even where a single read does not.
     if (first.command.kind === 'read' && settings.raftQuorumReads === 'no') return first;
     const members = this.#gather(session, first, first.command);
     if (members.length < 2) return first;
