@@ -7,9 +7,9 @@ import type { EntryHeader, Origin } from '../entry-header.ts';
 import type { SavedOutcome, SavedOutcomes } from './saved.ts';
 
 const OUTCOME_OVERHEAD = 64;
-/** Origins from here on are nodes of other groups, under random numbers. Members have lower ids. */
+/** Gateways and nodes of other groups draw their origins from here on. Members have lower ids. */
 export const FIRST_FOREIGN_NODE: number = 2 ** 31;
-const MAX_FOREIGN_ORIGINS = 1024;
+export const MAX_FOREIGN_ORIGINS = 4096;
 /** Entries after which such an origin is taken for dead, if it had none of them. */
 const IDLE_ENTRIES = 50_000_000;
 
@@ -44,6 +44,8 @@ class History {
   droppedUpTo: LogIndex = NO_INDEX;
   /** About its latest entry; 0: that is in the snapshot. */
   usedAt: LogIndex = NO_INDEX;
+  /** How many foreign histories had been created by then. */
+  createdBefore = 0;
   #bytes = 0;
 
   constructor(incarnation: number) {
@@ -64,6 +66,13 @@ class History {
   forget(index: LogIndex): void {
     const { outcomes } = this;
     while (outcomes.first !== undefined && outcomes.first.index <= index) this.#shift();
+  }
+
+  /** Drops the outcomes up to `index`, although their node may not have seen them. */
+  drop(index: LogIndex): void {
+    const { outcomes } = this;
+    while (outcomes.first !== undefined && outcomes.first.index <= index)
+      this.droppedUpTo = this.#shift();
   }
 
   #shift(): LogIndex {
@@ -87,6 +96,8 @@ export class Outcomes {
   /** By member. Only a node's latest process has clients. */
   readonly #histories: Map<NodeId, History> = new Map();
   #sequence = 0;
+  /** Counts the histories that were created for foreign origins. */
+  #created = 0;
 
   constructor(self: NodeId, incarnation: number, listener: OutcomeListener) {
     this.self = self;
@@ -112,11 +123,13 @@ export class Outcomes {
       if (header.node >= FIRST_FOREIGN_NODE) {
         // It may have had a history before, which was dropped.
         history.droppedUpTo = applied;
+        this.#created++;
         this.#dropIdle(applied);
       }
       this.#histories.set(header.node, history);
     }
     history.usedAt = applied;
+    history.createdBefore = this.#created;
     if (this.#isOwn(header)) this.#listener.applying(header.sequence, time);
   }
 
@@ -128,6 +141,23 @@ export class Outcomes {
       const isIdle = usedAt !== NO_INDEX && applied - usedAt > IDLE_ENTRIES;
       if (isIdle || rank >= MAX_FOREIGN_ORIGINS) this.#histories.delete(node);
     }
+  }
+
+  /**
+   * Whether the history of a foreign origin is missing, or half way to being dropped. An origin that lives
+   * then needs an entry, or the outcome of its next write could not be told after a failover.
+   */
+  isAtRisk(node: NodeId, applied: LogIndex): boolean {
+    const history = this.#histories.get(node);
+    if (history === undefined) return true;
+    const newer = this.#created - history.createdBefore;
+    return applied - history.usedAt > IDLE_ENTRIES / 2 || newer > MAX_FOREIGN_ORIGINS / 2;
+  }
+
+  /** Drops the replies for foreign origins up to `index`. An origin that lives has seen them long ago. */
+  expire(index: LogIndex): void {
+    for (const [node, history] of this.#histories)
+      if (node >= FIRST_FOREIGN_NODE) history.drop(index);
   }
 
   /** What a node of another group may not have heard. */

@@ -136,24 +136,21 @@ t.test(
   },
 );
 
-t.test(
-  'beyond 1024 nodes of other groups, the one that was used longest ago is forgotten',
-  async (t) => {
-    const leader = node(2);
-    const saved = Array.from({ length: 1024 }, (_, i) => ({
-      node: FIRST_FOREIGN_NODE + i,
-      outcomes: [],
-    }));
-    leader.outcomes.restore(saved, [], 0);
-    for (const i of [1024, 1025]) leader.apply(i, 1, { node: FIRST_FOREIGN_NODE + i });
-    t.same(
-      nodesOf(leader)
-        .slice(1022)
-        .map((id) => id - FIRST_FOREIGN_NODE),
-      [1022, 1024, 1025],
-    );
-  },
-);
+t.test('beyond 4096 foreign origins, the one that was used longest ago is forgotten', async (t) => {
+  const leader = node(2);
+  const saved = Array.from({ length: 4096 }, (_, i) => ({
+    node: FIRST_FOREIGN_NODE + i,
+    outcomes: [],
+  }));
+  leader.outcomes.restore(saved, [], 0);
+  for (const i of [4096, 4097]) leader.apply(i, 1, { node: FIRST_FOREIGN_NODE + i });
+  t.same(
+    nodesOf(leader)
+      .slice(4094)
+      .map((id) => id - FIRST_FOREIGN_NODE),
+    [4094, 4096, 4097],
+  );
+});
 
 t.test('a node may have acknowledged all its outcomes', async (t) => {
   const leader = node(2);
@@ -176,3 +173,21 @@ t.test('the outcomes of every member stay when another is removed', async (t) =>
   leader.outcomes.retain([{ id: 1 }, { id: 2 }, { id: 3 }]);
   t.same(nodesOf(leader), [1, 3]);
 });
+
+t.test(
+  'expired outcomes of a foreign origin count as dropped, and those of members stay',
+  async (t) => {
+    const leader = node(2);
+    leader.apply(1, 1, { node: FIRST_FOREIGN_NODE });
+    leader.apply(2, 1);
+    leader.apply(3, 2, { node: FIRST_FOREIGN_NODE });
+    leader.outcomes.expire(2);
+    const kept = leader.outcomes
+      .save()
+      .map(({ droppedUpTo, outcomes }) => [droppedUpTo, outcomes.length]);
+    t.same(kept, [
+      [1, 1],
+      [0, 1],
+    ]);
+  },
+);
