@@ -87,7 +87,7 @@ async function main(start: ServerStart & ServiceStart): Promise<void> {
     failStart('BAD_CONFIG', '');
   }
   checkLogFile(settings.logfile);
-  checkLuaProgram();
+  if (settings.gateway === '') checkLuaProgram();
   const isSupervised = isUnderSystemd(settings.supervised);
   if (settings.daemonize && !isSupervised && !start.isDaemon) {
     tell({ kind: 'daemonize', input });
@@ -127,9 +127,8 @@ async function serve(
       'supervised systemd has no effect: NOTIFY_SOCKET is not set. Use Type=notify in the unit',
     );
   }
-  await findAddress(config, world.network.localAddresses());
-  await takeFolder(config, logger);
-  prepareFiles(config, logger);
+  if (settings.gateway === '') await prepareNode(config, world, logger);
+  else findTlsFiles(config, settings.dir);
   const exited = (code: number, why?: string): void => {
     if (why !== undefined) reportFailure('EXITED', why);
     tell({ kind: 'ends', code });
@@ -173,8 +172,10 @@ function checkMemory(world: World, logger: Logger): void {
   }
 }
 
-function prepareFiles(config: Config, logger: Logger): void {
+async function prepareNode(config: Config, world: World, logger: Logger): Promise<void> {
   const { settings } = config;
+  await findAddress(config, world.network.localAddresses());
+  await takeFolder(config, logger);
   findTlsFiles(config, settings.dir);
   useOwnersFiles(config);
   if (hasTemporaryData(config)) declareTemporary(settings.dir, () => settings.raftLogFsync);
@@ -203,7 +204,7 @@ function callHooks(server: Server): void {
       return Math.max(statistics.commands, entries);
     };
     const setup = { table, stopwatch: statistics.observer, now: world.clock.wall(), requests };
-    if (!settings.raftWitness) world.background.request(new WarmUp(setup));
+    if (!settings.raftWitness && node.mirror === null) world.background.request(new WarmUp(setup));
   });
 }
 

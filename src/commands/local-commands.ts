@@ -15,6 +15,7 @@ import { raftBackup } from './raft/backup.ts';
 import { raftCluster } from './raft/cluster.ts';
 import { raftDebug } from './raft/debug.ts';
 import { raft } from './raft/explicit.ts';
+import { raftGateway } from './raft/gateway.ts';
 import { raftTimeoutNow, raftTransferLeader } from './raft/leadership.ts';
 import { raftConfig, raftInfo } from './raft/legacy.ts';
 import { raftNode } from './raft/node.ts';
@@ -84,6 +85,7 @@ const raftCommands: readonly Command[] = [
   raftPassword,
   raftPeer,
   raftSlots,
+  raftGateway,
   raftTimeoutNow,
   raftTransferLeader,
 ];

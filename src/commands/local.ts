@@ -400,6 +400,8 @@ export interface LocalNode {
   readonly subscriptions: LocalSubscriptions;
   readonly tracking: LocalTracking;
   readonly cursors: LocalCursors;
+  /** Serves RAFT.GATEWAY. */
+  readonly gateways: { request(session: LocalSession, args: Args): Reply | Deferred };
   readonly pause: LocalPause;
   readonly observer: LocalObserver;
   readonly monitors: LocalMonitors;

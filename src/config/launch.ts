@@ -9,6 +9,7 @@ import {
   readCommandLine,
 } from './directives.ts';
 import { type ConfigFiles, FileReader } from './file-reader.ts';
+import { gatewayProblems, gatewayWarnings } from './gateway/parameters.ts';
 import { helpText } from './help.ts';
 import { launchNotices, launchWarnings } from './launch-messages.ts';
 import { isLegacyName, translateLegacy } from './legacy.ts';
@@ -120,7 +121,8 @@ function run(argv: readonly string[], files: ConfigFiles, owner: Ownership | nul
   if (standardInput) applyAll(launching, reader.read('-'));
   for (const option of options)
     if (!isDefaults(option)) applyAll(launching, reader.expand(option, ['']));
-  if (defaults.some(isStandalone)) implyStandalone(launching);
+  const isGateway = config.settings.gateway !== '';
+  if (defaults.some(isStandalone) && !isGateway) implyStandalone(launching);
   applyRenames(launching.renames, config.renames, problems);
   config.userLines.push(
     ...userLines(launching.users, config.settings.aclfile, (directive, reason) =>
@@ -128,9 +130,8 @@ function run(argv: readonly string[], files: ConfigFiles, owner: Ownership | nul
     ),
   );
   implyTlsLinks(launching);
-  implyProxy(config);
-  implyInit(config);
-  implyStandalonePort(config);
+  if (isGateway) checkGateway(launching);
+  else implyNode(config);
   refuseOutdated(launching, files);
   const conflict = conflictIn(config.settings);
   if (conflict !== null) problems.addText(conflict);
@@ -158,6 +159,18 @@ function refuseOutdated(
   }
   for (const [directive, reason] of outdated) problems.add(directive, reason);
   if (contradiction !== null) problems.addText(contradiction);
+}
+
+function checkGateway({ config, problems, warnings }: Launching): void {
+  for (const text of gatewayProblems(config)) problems.addText(text);
+  for (const text of gatewayWarnings(config)) warnings.add(text);
+  config.supply('raft.standalone-port', String(config.settings.port || config.settings.tlsPort));
+}
+
+function implyNode(config: Config): void {
+  implyProxy(config);
+  implyInit(config);
+  implyStandalonePort(config);
 }
 
 /** A node that is to join a cluster must not create its own because of a default. */

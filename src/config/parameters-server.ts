@@ -40,6 +40,15 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     change: 'launch',
     text: 'Be one ordinary Redis server; `--standalone` needs no value. Sets the defaults of `raft.standalone-port` to the main port, of `raft.follower-proxy` to yes and, without `raft.peers`, of `raft.init` to yes. See [operating.md](operating.md#a-lone-server).',
   },
+  gateway: {
+    name: 'gateway',
+    type: 'string',
+    default: '',
+    format: 'addresses',
+    words: true,
+    change: 'launch',
+    text: 'Be a [gateway](gateway.md) of the cluster that has these nodes (host:port, separated by commas or spaces), and no node. One address that answers is enough.',
+  },
   port: {
     name: 'port',
     type: 'int',

@@ -145,6 +145,8 @@ export interface Settings
   readonly raftMigrationDebug: 'none' | 'fail-connect' | 'fail-import' | 'fail-unlock';
 
   readonly standalone: boolean;
+  /** The addresses of the cluster that this process is a gateway of. It is empty on a node. */
+  readonly gateway: string;
   readonly port: number;
   readonly tlsPort: number;
   /** These two and `raftTlsEnabled` mean the same, see {@link encryptsLinks}. */

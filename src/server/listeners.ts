@@ -1,6 +1,7 @@
 import { isAbsolutePath } from '../base/paths.ts';
 import { advertisedAddress, isWildcard, type Place, sharesMainPort } from '../config/address.ts';
 import { ConfigError } from '../config/directives.ts';
+import type { Settings } from '../config/settings.ts';
 import { ReplyWriter } from '../resp/encoder.ts';
 import { ErrorReply } from '../resp/reply.ts';
 import type { Listener, Socket, SocketEvents } from '../world/world.ts';
@@ -58,8 +59,7 @@ export class Listeners {
       );
     }
     const addresses = settings.bind.length === 0 ? ['*'] : settings.bind;
-    const isReachable = addresses.some((address) => !isLoopback(hostToListen(bare(address))));
-    if (isReachable) this.#warnIfOpen();
+    if (listensBeyondLoopback(settings)) this.#warnIfOpen();
     const problem = useCertificates(this.#server, settings);
     if (problem !== null) {
       ready(new ConfigError(problem));
@@ -96,7 +96,8 @@ export class Listeners {
   }
 
   get #mainHandler(): PortHandler {
-    const { settings, dataPort, standalone } = this.#server;
+    const { settings, dataPort, standalone, services } = this.#server;
+    if (services.gateway !== undefined) return services.gateway.port;
     return sharesMainPort(settings) && !settings.raftWitness ? standalone : dataPort;
   }
 
@@ -237,6 +238,8 @@ export class Listeners {
   /** An operator who names interfaces has thought of strangers, unless protection is asked for. */
   get #isProtected(): boolean {
     const { config, settings } = this.#server;
+    // A gateway's cluster may lose its password while the gateway listens on other addresses.
+    if (settings.gateway !== '') return true;
     return (
       settings.protectedMode && (!config.isChosen('bind') || config.isChosen('protected-mode'))
     );
@@ -263,6 +266,10 @@ export class Listeners {
     for (const listener of this.#open) listener.close();
     this.#open = [];
   }
+}
+
+export function listensBeyondLoopback({ bind }: Pick<Settings, 'bind'>): boolean {
+  return bind.length === 0 || bind.some((address) => !isLoopback(hostToListen(bare(address))));
 }
 
 /** Without the `-` that allows it to be missing. */

@@ -6,6 +6,8 @@ import type { ProblemCode } from './problems.ts';
  * one. Sizes are in bytes, and times in milliseconds since the Unix epoch.
  */
 export interface NodeStatus {
+  /** On a leader: the gateways whose home is its group. It is absent in reports before 0.5. */
+  readonly gateways?: readonly GatewayStatus[];
   readonly time: number;
   readonly server: ServerStatus;
   readonly raft: RaftStatus;
@@ -78,6 +80,16 @@ export interface AdmissionStatus {
 export interface Alarm {
   readonly code: ProblemCode;
   readonly text: string;
+}
+
+export interface GatewayStatus {
+  /** The host that it connects from, and the port on which it serves its clients. */
+  readonly address: string;
+  readonly version: string;
+  /** The ACL user that it has logged in as. */
+  readonly user: string;
+  readonly clients: number;
+  readonly connectedSeconds: number;
 }
 
 export interface ServerStatus {

@@ -99,7 +99,12 @@ export class Selector {
 
   get isUnlimited(): boolean {
     const hasAllCommands = this.#hasAllCommands && this.#rules.length === 0;
-    return hasAllCommands && this.#hasAllKeys && this.#hasAllChannels;
+    return hasAllCommands && this.hasAllData;
+  }
+
+  /** It has all keys and all channels. */
+  get hasAllData(): boolean {
+    return this.#hasAllKeys && this.#hasAllChannels;
   }
 
   /** Follows one rule. Returns what is wrong with it, or null. */

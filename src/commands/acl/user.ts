@@ -43,6 +43,11 @@ export class User {
     return (this.#all ?? this.#selectors).some((selector) => selector.isUnlimited);
   }
 
+  /** One of its selectors has all keys and all channels. */
+  get hasAllData(): boolean {
+    return (this.#all ?? this.#selectors).some((selector) => selector.hasAllData);
+  }
+
   /** Names of the users whose rights it has besides its own. */
   get roles(): ReadonlySet<string> {
     return this.#roles;

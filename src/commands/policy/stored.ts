@@ -10,6 +10,7 @@ export type PolicyName =
   | 'no-replicas'
   | 'role-control'
   | 'restored-set'
+  | 'gateways'
   | `announce:${number}`
   | `launched:${number}:${string}`;
 

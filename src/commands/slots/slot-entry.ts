@@ -1,5 +1,5 @@
 import { unreachable } from '../../base/assert.ts';
-import { SECOND_LEVEL } from '../../base/feature-level.ts';
+import { FIFTH_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
@@ -143,8 +143,9 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
   if (operation.kind === 'rules')
     return setRulesAlone(keyspace, operation.cluster, operation.placement);
   if (state === undefined) {
-    const isDone = operation.kind === 'unshard';
-    return isDone || (operation.kind === 'fence' && keyspace.formerSlots !== null)
+    // From level 5 on, the links of gateways need fences in a group that has never been sharded.
+    const hasLinks = keyspace.formerSlots !== null || keyspace.level >= FIFTH_LEVEL;
+    return operation.kind === 'unshard' || (operation.kind === 'fence' && hasLinks)
       ? OK
       : NOT_SHARDED;
   }

@@ -23,6 +23,7 @@ import { Door } from './door.ts';
 import { EffectiveUsers } from './effective-users.ts';
 import { whenAllKnow } from './news.ts';
 import { NOBODY, revokeSessions } from './revocation.ts';
+import { mirroredUsers, type UserSource } from './user-source.ts';
 import { UserTable } from './user-table.ts';
 
 const REFUSALS = {
@@ -45,7 +46,7 @@ export class Access implements LocalUsers {
   readonly #host: Shared;
   readonly #denials: Denials;
   readonly #door: Door;
-  readonly #effective: EffectiveUsers;
+  readonly #effective: UserSource;
   #keyspace: Keyspace | null = null;
   #version = -1;
   /** The users in effect date from before this node had applied its log, so they may be wrong. */
@@ -56,7 +57,9 @@ export class Access implements LocalUsers {
     this.#host = host;
     this.#denials = new Denials(host.world, host.settings);
     this.#door = new Door(host.world.files, () => host.settings.dir);
-    this.#effective = new EffectiveUsers(host, this.#door);
+    const { mirror } = host.node;
+    this.#effective =
+      mirror === null ? new EffectiveUsers(host, this.#door) : mirroredUsers(mirror);
     host.events.tick.add(() => this.settle());
     host.events.turnEnded.add(() => this.refresh());
   }
@@ -167,6 +170,11 @@ export class Access implements LocalUsers {
     return name === DEFAULT_USER || this.#users.has(name);
   }
 
+  find(name: string): User | undefined {
+    this.refresh();
+    return this.#users.get(name);
+  }
+
   /** Rights may have been taken away since the commands of a transaction were queued. */
   #deniedInside(rights: User, { transaction }: Session, command: Command): Denial | null {
     if (command !== exec || transaction === null) return null;
@@ -197,7 +205,7 @@ export class Access implements LocalUsers {
   }
 
   #takeOver(keyspace: Keyspace): void {
-    const stored = this.#host.node.replica?.keyspace;
+    const stored = this.#host.node.keyspace ?? undefined;
     // A login against provisional users proves nothing if its user turns out to be different.
     const assumed = this.#isProvisional ? this.#keyspace : null;
     // Replaying the log deletes users of the past, not those who have logged in since the start.
@@ -226,7 +234,7 @@ export class Access implements LocalUsers {
   get isOpen(): boolean {
     const isKnown = this.#effective.learn() === 'known';
     this.refresh();
-    if (this.knowsUsers) {
+    if (this.knowsUsers && this.#host.node.mirror === null) {
       this.#door.set(this.isForAll);
       const mark = this.#host.node.replica?.store.mark;
       if (mark) mark.needsLogin = !this.#door.isOpen;
@@ -310,7 +318,7 @@ export class Access implements LocalUsers {
       const address = this.#host.clients.get(session.id)?.socket.remote.host ?? '';
       if (this.accepts(name, password)) done('accepted');
       else if (!this.knowsUsers) wait();
-      else if (logins?.decides(name)) logins.logIn({ address, ...login, done });
+      else if (logins?.decides(name)) logins.logIn({ address, ...login, session, done });
       else done('refused');
     };
     const wait = (): void => {
@@ -353,6 +361,8 @@ export class Access implements LocalUsers {
 
   /** Whether the client may see secret parameters. It may if it is allowed to change them. */
   seesSecrets(session: Session): boolean {
+    // They would pass through a gateway, which may have made up its client's user.
+    if (session.remote !== null) return false;
     const args = Args.of(['config', 'set', 'requirepass', '']);
     const command = this.#host.table.resolve(args);
     return isError(command) || (this.rights(session)?.check(command, args) ?? null) === null;

@@ -19,7 +19,9 @@ const MAX_PAUSE = 50;
 const EAGER_TIME = 1000;
 const EAGER_QUESTIONS = 64;
 
-const UNBLOCKED = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK');
+export const UNBLOCKED: ErrorReply = new ErrorReply(
+  'UNBLOCKED client unblocked via CLIENT UNBLOCK',
+);
 
 type Parts = Pick<Shared, 'world' | 'config' | 'events' | 'node' | 'own' | 'services'>;
 

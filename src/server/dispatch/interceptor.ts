@@ -14,6 +14,8 @@ import type { Task } from './task.ts';
 export interface Interceptor {
   /** Returns where the command goes, or null if it goes its usual way. */
   route?(replica: Replica, session: Session, task: Task): Route | null;
+  /** The same on a gateway, where the usual way is the proxy. */
+  routeAtGateway?(session: Session, task: Task): Route | null;
   /** On the leader: returns why the parsed command cannot run yet, or at all. With null it runs. */
   admit?(replica: Replica, session: Session, task: Task, request: unknown): Wait | Refusal | null;
   /** Whether a follower must leave this read to its leader. `isLinearizable` is false after READONLY. */

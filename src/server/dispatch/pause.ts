@@ -152,7 +152,7 @@ function passesStop(command: DataCommand | LocalCommand, args: Args): boolean {
   const { kind, name, group, flags } = command;
   if (kind !== 'local') return false;
   if (name === 'raft.slots') return args.count > 1 && OPEN_LINK.some((word) => args.is(1, word));
-  if (flags.includes('no_auth') || name === 'shutdown') return true;
+  if (flags.includes('no_auth') || name === 'shutdown' || name === 'raft.gateway') return true;
   const beginsWork = flags.includes('admin') || flags.includes('write') || name.startsWith('wait');
   return !beginsWork && (group === 'connection' || group === 'server');
 }

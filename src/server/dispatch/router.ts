@@ -47,8 +47,9 @@ export class Router {
   }
 
   route(session: Session, task: Task): Route {
-    const { replica } = this.#host.node;
-    if (replica === null) return this.#withoutLog(session, task);
+    const { replica, mirror } = this.#host.node;
+    if (replica === null)
+      return mirror === null ? this.#withoutLog(session, task) : this.#atGateway(session, task);
     if (replica.snapshots.isLoading && (replica.leader === NO_NODE || session.readOnly))
       return this.#whileLoading(replica, session);
     if (task.waits && session.hasHungUp) return CLOSE;
@@ -139,6 +140,15 @@ export class Router {
     return mayWait ? this.#host.held.forLeader(LOADING) : { kind: 'refuse', reply: LOADING };
   }
 
+  #atGateway(session: Session, task: Task): Route {
+    if (task.waits && session.hasHungUp) return CLOSE;
+    for (const interceptor of this.#host.interceptors) {
+      const route = interceptor.routeAtGateway?.(session, task) ?? null;
+      if (route !== null) return route;
+    }
+    return this.#proxyInOrder(session);
+  }
+
   /** This node is still opening its files, or is no member of a cluster. */
   #withoutLog(session: Session, { command, args }: Task): Route {
     const { services, held } = this.#host;
@@ -151,7 +161,7 @@ export class Router {
   cannotQueue(session: Session, command: Task['command'], args: Args): ErrorReply | null {
     const { services, node } = this.#host;
     const refusal = services.slots?.refuseQueued(session, command, args) ?? null;
-    if (refusal !== null || command.kind === 'local' || node.replica !== null) return refusal;
+    if (refusal !== null || command.kind === 'local' || node.keyspace !== null) return refusal;
     // In these cases EXEC waits for the cluster.
     return node.state === 'loading' || session.mode.hidesOutages ? null : this.#noCluster;
   }

@@ -56,7 +56,9 @@ export class TaskMaker {
 
   #slotOf(session: Session, command: Task['command'], args: Args, db: number): number {
     const { node, services } = this.#host;
-    if (command.kind === 'local' || node.replica === null) return NO_SLOT;
+    if (command.kind === 'local') return NO_SLOT;
+    if (node.replica === null)
+      return services.gateway?.slotOf(session, command, args, db) ?? NO_SLOT;
     return services.slots?.slotOf(node.replica, session, command, args, db) ?? NO_SLOT;
   }
 

@@ -74,14 +74,14 @@ export class Shutdown {
     if (asker !== null) this.#askers.push(asker);
     const { logger, node, world, settings } = this.#server;
     const { replica } = node;
-    if (how === 'now' || this.#state === 'handing-over' || replica === null) {
+    if (how === 'now' || this.#state === 'handing-over' || node.keyspace === null) {
       this.finish(false);
       return;
     }
     logger.warning('User requested shutdown...');
     this.#state = 'handing-over';
     this.#deadline = world.timers.after(settings.shutdownTimeout * 1000, () => this.#timedOut());
-    if (mayHandOver(replica)) this.#handOver(replica);
+    if (replica !== null && mayHandOver(replica)) this.#handOver(replica);
     else this.#drain();
   }
 

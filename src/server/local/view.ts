@@ -38,6 +38,9 @@ import { NOT_STOPPED, type Shutdown } from './shutdown.ts';
 
 type Parameters = readonly (readonly [name: string, value: string])[];
 
+/** What WAIT and WAITAOF need. */
+export type Waits = Pick<CopyWaits, 'proved' | 'expect' | 'known' | 'wait' | 'end'>;
+
 export interface ViewHost extends InfoSource {
   readonly demotion: Demotion;
   readonly lifecycle: ServerEnd & { readonly shutdown: Shutdown };
@@ -70,12 +73,12 @@ const ONE_GROUP: LocalGroups = {
 export class LocalView implements LocalNode {
   readonly admin: Admin;
   readonly version: string = VERSION;
-  readonly copies: CopyWaits;
+  readonly copies: Waits;
   readonly #server: ViewHost;
 
-  constructor(server: ViewHost, admin: Admin) {
+  constructor(server: ViewHost, admin: Admin, copies: Waits = new CopyWaits(server)) {
     this.#server = server;
-    this.copies = new CopyWaits(server);
+    this.copies = copies;
     this.admin = admin;
   }
 
@@ -93,6 +96,10 @@ export class LocalView implements LocalNode {
 
   get cursors(): LocalNode['cursors'] {
     return this.#server.services.cursors ?? missing('search');
+  }
+
+  get gateways(): LocalNode['gateways'] {
+    return this.#server.services.gateways ?? missing('gateways');
   }
 
   get subscriptions(): LocalSubscriptions {

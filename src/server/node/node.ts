@@ -76,9 +76,12 @@ export class Node {
   isAboutToInit = false;
   /** What the cluster had committed when this node became a founding member, late. */
   commitAtJoin = 0;
+  /** A gateway has no log. This keyspace holds the users and the feature level that it is told. */
+  readonly mirror: Keyspace | null;
 
   constructor(setup: NodeSetup) {
     this.#setup = setup;
+    this.mirror = setup.settings.gateway === '' ? null : new Keyspace(1);
     this.#files = new NodeFiles(setup);
   }
 
@@ -111,9 +114,14 @@ export class Node {
     return this.#member;
   }
 
+  /** The keyspace of {@link replica}, or else the {@link mirror}. */
+  get keyspace(): Keyspace | null {
+    return this.#replica?.keyspace ?? this.mirror;
+  }
+
   /** The feature level as of the last applied entry. */
   get level(): FeatureLevel {
-    return this.#replica?.keyspace.level ?? NEWEST_LEVEL;
+    return this.keyspace?.level ?? NEWEST_LEVEL;
   }
 
   /** What this node reports as `redis_version`. It does not drop while a start replays the log. */
@@ -138,6 +146,11 @@ export class Node {
    * stay unused, and `done` is not called, until `admit` starts them.
    */
   open(done: (error: Error | null) => void, admit: Admit = (_stored, start) => start()): void {
+    if (this.mirror !== null) {
+      this.#state = 'up';
+      done(null);
+      return;
+    }
     this.#files.look((error, found) => {
       if (error === null && found !== null) this.#takeOver(found, admit, done);
       else {

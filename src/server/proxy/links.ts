@@ -17,6 +17,7 @@ const SILENT_ELECTIONS = 3;
  * must be closed: its clients wait in blocking commands, and would be given elements.
  */
 export class ProxyLinks {
+  /** Idle links are left out, so that hundreds of them add nothing to a turn. */
   readonly #links: Map<ProxyServer, NodeId> = new Map();
   /** By member, whether open or not. */
   readonly #latest: Map<NodeId, ProxyServer> = new Map();
@@ -51,7 +52,10 @@ export class ProxyLinks {
     old?.close();
     old?.requeueWithheld();
     if (old !== undefined) old.isReplaced = true;
-    const link = new ProxyServer(this.#host, socket, from, () => this.#links.delete(link));
+    const link: ProxyServer = new ProxyServer(this.#host, socket, from, () => {
+      if (link.isClosed || link.isIdle) this.#links.delete(link);
+      else this.#links.set(link, from);
+    });
     this.#links.set(link, from);
     this.#latest.set(from, link);
     return link;

@@ -22,6 +22,7 @@ import {
   type RemoteClient,
   STANDALONE,
 } from '../session/observation.ts';
+import type { PortHandler } from '../session/port.ts';
 import type { Session, Transport } from '../session/session.ts';
 import { packEvent } from './events.ts';
 import {
@@ -36,7 +37,7 @@ import {
 } from './protocol.ts';
 
 export interface ProxyServerHost extends Pick<Shared, 'node' | 'statistics' | 'now'> {
-  newSession(transport: Transport): Session;
+  newSession(transport: Transport, port?: PortHandler): Session;
   sessionClosed(session: Session): void;
   dispatch(session: Session, args: Args): void;
   unblock(session: Session, how: UnblockHow): void;
@@ -61,6 +62,7 @@ export interface ProxyLink {
   readonly isReplaced: boolean;
   /** Its node has been removed from the group, and so stops without looking for lost replies. */
   readonly isOfRemovedNode: boolean;
+  readonly gateway: { readonly port: PortHandler } | null;
   readonly liveness: { withholds(session: Session): boolean };
   flush(): void;
   close(): void;
@@ -128,7 +130,7 @@ export class ProxiedClient implements Transport, RemoteClient {
     this.#id = id;
     this.#host = host;
     this.#link = link;
-    this.session = host.newSession(this);
+    this.session = host.newSession(this, link.gateway?.port);
     this.session.authenticated = true;
     this.session.remote = this;
   }

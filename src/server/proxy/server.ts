@@ -1,5 +1,6 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { type LogIndex, minIndex, type NodeId } from '../../base/ids.ts';
+import type { Message } from '../../keyspace/outbox.ts';
 import {
   FRAME_ALIVE,
   FRAME_PROXY_CLOCK,
@@ -19,6 +20,7 @@ import { FrameWriter } from '../../replica/links/frame-writer.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import type { Socket } from '../../world/world.ts';
+import type { PortHandler } from '../session/port.ts';
 import type { PendingReply } from '../session/session.ts';
 import { LinkLiveness } from './link-liveness.ts';
 import {
@@ -33,6 +35,14 @@ import { ProxiedClient, type ProxyLink, type ProxyServerHost } from './proxied-c
 
 const NO_HEADER = Buffer.alloc(0);
 
+/** What is special about the link of a gateway. */
+export interface GatewayEnd {
+  /** Serves the sessions of its clients, and refuses what the gateway may not send. */
+  readonly port: PortHandler;
+  /** Whether one of its clients has subscribed to the message. */
+  wants(message: Message): boolean;
+}
+
 /** The leader's side of a proxy link: one session for each client of the other node. */
 export class ProxyServer implements ProxyLink {
   readonly #host: ProxyServerHost;
@@ -45,7 +55,10 @@ export class ProxyServer implements ProxyLink {
   isOfRemovedNode = false;
   /** Gets the frames that are not about commands. */
   onOtherFrame: ((frame: Frame) => void) | null = null;
-  readonly #onClosed: () => void;
+  gateway: GatewayEnd | null = null;
+  #isIdle = false;
+  /** Called when {@link isClosed} or {@link isIdle} has changed. */
+  readonly #onChange: () => void;
   backlogBytes = 0;
   /** Data has arrived that the other side does not know to have arrived. */
   #owesAnswer = false;
@@ -60,17 +73,29 @@ export class ProxyServer implements ProxyLink {
   #observation = 0;
   #slowFrom: number = Number.POSITIVE_INFINITY;
 
-  constructor(host: ProxyServerHost, socket: Socket, from: NodeId, onClosed: () => void) {
+  constructor(host: ProxyServerHost, socket: Socket, from: NodeId, onChange: () => void) {
     this.#host = host;
     this.socket = socket;
     this.from = from;
-    this.#onClosed = onClosed;
+    this.#onChange = onChange;
     this.liveness = new LinkLiveness(host, this);
     this.tellClock();
     const raft = host.node.replica?.raft;
     if (raft?.role === 'leader') {
       this.socket.write(frameHead(FRAME_PROXY_FENCE, packNumbers([raft.term, raft.last]), 0));
     }
+  }
+
+  /** Its gateway has nothing under way, and sends nothing for seconds. A command or a probe ends that. */
+  get isIdle(): boolean {
+    return this.#isIdle;
+  }
+
+  set isIdle(isIdle: boolean) {
+    this.#isIdle = isIdle;
+    // The answer to the frame that makes it idle acknowledges all earlier ones.
+    this.#owesAnswer &&= !isIdle;
+    this.#onChange();
   }
 
   flush(): void {
@@ -131,6 +156,8 @@ export class ProxyServer implements ProxyLink {
         this.close();
         return;
       }
+      if (this.#isIdle && (frame.type === FRAME_PROXY_COMMAND || frame.type === FRAME_ALIVE))
+        this.isIdle = false;
       if (frame.type === FRAME_PROXY_COMMAND) this.#command(frame.header, frame.body);
       else if (frame.type === FRAME_PROXY_USER) this.#user = frame.header.latin1Slice();
       else if (frame.type === FRAME_PROXY_OBSERVE) this.#observe(frame.header);
@@ -229,7 +256,7 @@ export class ProxyServer implements ProxyLink {
 
   closed(): void {
     this.isClosed = true;
-    this.#onClosed();
+    this.#onChange();
     this.requeueWithheld();
     for (const { session } of this.#clients.values()) {
       session.gone = true;

@@ -7,6 +7,7 @@ import {
   type NodeId,
   previousIndex,
 } from '../../base/ids.ts';
+import { storedPolicy } from '../../commands/policy/stored.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Message } from '../../keyspace/outbox.ts';
 import type {
@@ -26,7 +27,7 @@ import { ClusterSubscriptions } from './cluster-subscriptions.ts';
 import { DirectMessages } from './direct-messages.ts';
 import { Notifications } from './notifications.ts';
 import { KeyObservers } from './observers.ts';
-import { type SubscriberCount, Subscriptions } from './subscriptions.ts';
+import { GATEWAYS, type SubscriberCount, Subscriptions } from './subscriptions.ts';
 import { hearsOnlyInvalidations, Tracking } from './tracking.ts';
 import { trackingBytesFor } from './tracking-table.ts';
 
@@ -48,7 +49,9 @@ export class Exchange implements PubSubEvents {
   readonly #server: Parts;
   readonly subscriptions: Subscriptions = new Subscriptions({
     changed: (counts) => this.#tell({ isWhole: false, counts }),
-    isThere: (node) => this.#server.node.replica?.peers.link(node as NodeId)?.connected === true,
+    isThere: (node) =>
+      node === GATEWAYS ||
+      this.#server.node.replica?.peers.link(node as NodeId)?.connected === true,
     areAskedToo: () => this.#hasOnlyClusterClients,
   });
   readonly inCluster: ClusterSubscriptions = new ClusterSubscriptions(this.subscriptions);
@@ -165,10 +168,16 @@ export class Exchange implements PubSubEvents {
     this.#notifications.attach(keyspace, this.#server.config);
   }
 
+  /** Whether the log says that gateways use this group. Their subscribers rely on every member's messages. */
+  get hasGateways(): boolean {
+    const { replica } = this.#server.node;
+    return replica !== null && storedPolicy(replica.keyspace, 'gateways') !== '';
+  }
+
   /** Shard messages cross only for plain clients, who may have subscribed at any node. */
   crossesGroups(kind: Message['kind']): boolean {
     const { config, node } = this.#server;
-    if (kind === 'channel' || nodeProxies(config.settings)) return true;
+    if (kind === 'channel' || nodeProxies(config.settings) || this.hasGateways) return true;
     // A script or transaction on automatically placed keys runs outside the group of its shard channel.
     return node.replica?.keyspace.slots?.rules?.hasAutomatic === true;
   }
@@ -181,7 +190,8 @@ export class Exchange implements PubSubEvents {
     const { replica } = this.#server.node;
     if (replica?.isLeader !== true || replica.keyspace.level < FOURTH_LEVEL) return false;
     if (replica.space.refusal !== null) return false;
-    return (this.passOn !== null && this.crossesGroups(kind)) || this.#direct.needsLog(replica);
+    if (this.hasGateways || (this.passOn !== null && this.crossesGroups(kind))) return true;
+    return this.#direct.needsLog(replica);
   }
 
   /** From commands that ran here alone: to the subscribers of all nodes. */

@@ -35,6 +35,9 @@ export type CountListener = (kind: SubscriptionKind, name: string) => void;
 /** Who has told numbers of subscribers: a node of this group, or another group. */
 type Reporter = NodeId | string;
 
+/** Stands for all gateways of a leader. Its followers are told their subscribers as the leader's own. */
+export const GATEWAYS = 'gateways';
+
 /** Subscribers of one kind, by name. */
 type Subscribers = Map<string, Set<Session>>;
 
@@ -110,8 +113,28 @@ export class Subscriptions implements LocalSubscriptions {
     subscribers.add(session);
     all.set(name, subscribers);
     this.#retally(kind, name, 1);
-    this.#nodes.changed([[kind, name, subscribers.size]]);
+    this.#tellNodes(kind, name);
     this.#changed(kind, name);
+  }
+
+  #tellNodes(kind: SubscriptionKind, name: string): void {
+    const own = this.#subscribers[kind].get(name)?.size ?? 0;
+    this.#nodes.changed([[kind, name, own + this.atGateways(kind, name)]]);
+  }
+
+  atGateways(kind: SubscriptionKind, name: string): number {
+    return this.#others.get(GATEWAYS)?.get(kind + name)?.[2] ?? 0;
+  }
+
+  /** On a leader: so many clients of all its gateways have now subscribed to the name. */
+  setAtGateways(count: SubscriberCount): void {
+    this.heard(GATEWAYS, [count], false);
+    this.#tellNodes(count[0], count[1]);
+  }
+
+  /** Returns the patterns that match the channel, of those that a client of any node has subscribed to. */
+  patternsFor(channel: string): readonly string[] {
+    return this.#patterns.matching(channel);
   }
 
   end(session: Session, kind: SubscriptionKind, names: readonly string[]): void {
@@ -135,7 +158,7 @@ export class Subscriptions implements LocalSubscriptions {
       this.#subscribers[kind].delete(name);
       this.#retally(kind, name, 1);
     }
-    this.#nodes.changed([[kind, name, subscribers.size]]);
+    this.#tellNodes(kind, name);
     this.#changed(kind, name);
   }
 
@@ -214,11 +237,15 @@ export class Subscriptions implements LocalSubscriptions {
     for (const listener of this.#listeners) listener(kind, name);
   }
 
-  /** Everything that this node's clients have subscribed to. */
+  /** Everything that the clients of this node and of its gateways have subscribed to. */
   counts(): readonly SubscriberCount[] {
-    return KINDS.flatMap((kind) =>
-      [...this.#subscribers[kind]].map(([name, { size }]) => [kind, name, size] as const),
+    const own = KINDS.flatMap((kind) =>
+      [...this.#subscribers[kind]].map(
+        ([name, { size }]) => [kind, name, size + this.atGateways(kind, name)] as const,
+      ),
     );
+    const ofGateways = [...(this.#others.get(GATEWAYS)?.values() ?? [])];
+    return [...own, ...ofGateways.filter(([kind, name]) => !this.#subscribers[kind].has(name))];
   }
 
   /** `isWhole`: what was known of this node before is out of date. */

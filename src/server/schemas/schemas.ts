@@ -57,6 +57,7 @@ import {
   list,
   nullable,
   object,
+  ref,
   type Schema,
   SLOT,
   STRING,
@@ -119,6 +120,26 @@ const NEWS = object(
     committed: object({ cluster: GROUP, history: list(COUNT, MAX_HISTORY_NUMBERS) }),
   },
 );
+const GATEWAY_DIRECTORY = object(
+  { group: GROUP, cluster: GROUP, nodes: list(object(ADDRESS), MAX_NODES), hasOlderGroups: FLAG },
+  { map: ref('news') },
+);
+const GATEWAY_STATE = object({
+  directory: ref('gatewayDirectory'),
+  level: COUNT,
+  databases: EPOCH,
+  copies: COUNT,
+  settings: list(tuple(STRING, STRING)),
+  renamed: list(STRING),
+});
+const WORD: Schema = { type: 'string', pattern: '^[!-~]{0,64}$' };
+const GATEWAY_REPORT = object({
+  version: WORD,
+  port: COUNT,
+  clients: COUNT,
+  isHome: FLAG,
+  users: WORD,
+});
 const PIECE = object(
   {
     piece: object(
@@ -223,6 +244,9 @@ const ADDRESS_BOOK = object({
 
 export const SCHEMAS: Readonly<Record<SchemaName, Schema>> = {
   news: NEWS,
+  gatewayDirectory: GATEWAY_DIRECTORY,
+  gatewayState: GATEWAY_STATE,
+  gatewayReport: GATEWAY_REPORT,
   piece: PIECE,
   report: REPORT,
   hello: HELLO,

@@ -62,7 +62,7 @@ export class Connection implements Transport, SocketEvents {
   netOutput = 0;
   readonly #host: ConnectionHost;
   /** The renamed commands of this port, or null if there are none. */
-  readonly #renames: Renames | null;
+  #renames: Renames | null;
   readonly #parser: CommandParser;
   readonly #args = new Args();
   /** Whether the tighter limits for unauthenticated clients apply. */
@@ -108,6 +108,7 @@ export class Connection implements Transport, SocketEvents {
 
   /** Applies changed settings. */
   reconfigure(): void {
+    this.#renames = this.session.port.renames;
     this.session.updateMode();
     this.#parser.limits = this.#limits();
   }

@@ -25,6 +25,8 @@ export interface PortHandler {
   readonly answersStrangers: boolean;
   /** Whether the command needs no permission here. */
   isPublic(command: Command): boolean;
+  /** Returns why this port does not take the command from any user, or null. */
+  refusal?(command: Command, args: Args): ErrorReply | null;
   localContext(session: LocalSession): CommandContext;
   /** Returns the error that a local command would get now because it needs other nodes, or null. */
   outageFor?(command: LocalCommand, args: Args): ErrorReply | null;

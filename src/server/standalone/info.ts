@@ -54,11 +54,14 @@ function durable(source: InfoSource): Fields {
 
 /** Of all groups. The others report ten times a second, so that INFO never waits for one. */
 function allDatabases(source: InfoSource): DatabaseStatus[] {
+  const elsewhere = source.services.sharding?.changes.databases ?? [];
+  return sumOfDatabases([...databasesStatus(source), ...elsewhere]);
+}
+
+/** Adds up what several groups have in each database. */
+export function sumOfDatabases(parts: readonly DatabaseStatus[]): DatabaseStatus[] {
   const sums = new Map<number, DatabaseStatus>();
-  for (const { index, keys, expiring } of [
-    ...databasesStatus(source),
-    ...(source.services.sharding?.changes.databases ?? []),
-  ]) {
+  for (const { index, keys, expiring } of parts) {
     const sum = sums.get(index) ?? { keys: 0, expiring: 0 };
     sums.set(index, { index, keys: sum.keys + keys, expiring: sum.expiring + expiring });
   }

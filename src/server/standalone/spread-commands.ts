@@ -14,6 +14,7 @@ import { textIn } from '../../resp/reply-parts.ts';
 import type { Pause } from '../dispatch/pause.ts';
 import { NO_LEADER } from '../errors.ts';
 import { decoded } from '../session/decoded.ts';
+import type { Session } from '../session/session.ts';
 import type { StatusSource } from '../status/source.ts';
 import type { AllNodes } from './all-nodes.ts';
 
@@ -45,13 +46,20 @@ const MERGES: ReadonlyMap<string, Merge> = new Map([
   ['commandlog|reset', ok],
 ]);
 
+/** Those of them that also run on gateways. A pause holds a gateway's commands at the leaders. */
+export const OF_GATEWAYS: ReadonlySet<string> = new Set([
+  'client|list',
+  'client|kill',
+  'client|unblock',
+]);
+
 interface CommandRequest {
   readonly words: readonly string[];
   /** The first round of CLIENT PAUSE: see {@link Pause.sparingProxied}. */
   readonly sparesProxied: boolean;
 }
 
-type Parts = Pick<StatusSource, 'clients' | 'facts' | 'dispatcher' | 'touch'>;
+type Parts = Pick<StatusSource, 'clients' | 'facts' | 'dispatcher' | 'services' | 'touch'>;
 
 /** Runs commands about clients on all nodes, so that a program's connections share one server. */
 export class SpreadCommands {
@@ -76,9 +84,10 @@ export class SpreadCommands {
         writer.write(reply, 2);
         done(Buffer.from(writer.view()).latin1Slice());
       };
-      const reply = sparesProxied ? host.dispatcher.pause.sparingProxied(run) : run();
+      const own = sparesProxied ? host.dispatcher.pause.sparingProxied(run) : run();
+      const reply = this.#withGateways(own, words, null);
       if (reply instanceof Postponed) reply.start(answer);
-      else answer(reply);
+      else answer(reply as Reply);
       host.touch();
     };
     nodes.serve(KIND, { body: 'commandRequest', value: 'text', serve });
@@ -86,15 +95,17 @@ export class SpreadCommands {
 
   /** The command as the standalone port runs it; undefined: as it is. */
   variantOf(command: LocalCommand): LocalCommand['run'] | undefined {
-    const merge = MERGES.get(command.name);
-    if (merge === undefined) return undefined;
+    if (!MERGES.has(command.name)) return undefined;
     return (context, args) => {
-      if (this.#staysHere(command, args)) return command.run(context, args);
+      const runHere = (): Reply | Deferred =>
+        this.#withGateways(command.run(context, args), args.strings(), context.session as Session);
+      if (namesOwnClient(this.#host, command, args)) return command.run(context, args);
+      if (this.#nodes.isAlone) return runHere();
       const outage = this.outageFor(command, args);
       if (outage !== null) return outage;
       return command.name === 'client|pause'
         ? this.#pause(command, context, args.copy())
-        : this.#spread(command.run(context, args), args.strings(), merge);
+        : this.#spread(runHere(), args.strings(), command.name);
     };
   }
 
@@ -108,23 +119,24 @@ export class SpreadCommands {
   }
 
   #staysHere(command: LocalCommand, args: Args): boolean {
-    return this.#nodes.isAlone || this.#namesOwnClient(command, args);
+    return this.#nodes.isAlone || namesOwnClient(this.#host, command, args);
   }
 
-  #namesOwnClient({ name }: LocalCommand, args: Args): boolean {
-    const isById = args.count === 4 && args.is(2, 'ID');
-    const at = name === 'client|unblock' ? 2 : isById ? 3 : 0;
-    return at > 0 && this.#host.clients.find(Number(args.string(at))) !== undefined;
+  /** A leader answers for the gateways of its group too. */
+  #withGateways(
+    own: Reply | Deferred,
+    words: readonly string[],
+    asker: Session | null,
+  ): Reply | Deferred {
+    const { gateways } = this.#host.services;
+    const name = words.slice(0, 2).join('|').toLowerCase();
+    if (gateways === undefined || !OF_GATEWAYS.has(name) || gateways.list().length === 0)
+      return own;
+    return joined(own, name, (done) => gateways.ask(words, asker, done));
   }
 
-  #spread(own: Reply | Deferred, words: readonly string[], merge: Merge): Reply | Deferred {
-    if (own instanceof Deferred || isFailure(own)) return own;
-    return new Postponed((done) =>
-      this.#ask({ words, sparesProxied: false }, (others) => {
-        if (isError(others)) done(others);
-        else done(merged([own, ...(others as Reply[])], merge));
-      }),
-    );
+  #spread(own: Reply | Deferred, words: readonly string[], name: string): Reply | Deferred {
+    return joined(own, name, (done) => this.#ask({ words, sparesProxied: false }, done));
   }
 
   #pause(command: LocalCommand, context: LocalContext, args: Args): Reply | Deferred {
@@ -133,7 +145,9 @@ export class SpreadCommands {
     if (own !== OK) return own;
     return new Postponed((done) =>
       this.#ask({ words, sparesProxied: true }, (first) => {
-        const second = isError(first) ? first : this.#spread(command.run(context, args), words, ok);
+        const second = isError(first)
+          ? first
+          : this.#spread(command.run(context, args), words, command.name);
         if (second instanceof Postponed) second.start(done);
         else done(second as Reply);
       }),
@@ -151,12 +165,39 @@ export class SpreadCommands {
   }
 }
 
+export function namesOwnClient(
+  { clients }: Pick<Parts, 'clients'>,
+  { name }: LocalCommand,
+  args: Args,
+): boolean {
+  const isById = args.count === 4 && args.is(2, 'ID');
+  const at = name === 'client|unblock' ? 2 : isById ? 3 : 0;
+  return at > 0 && clients.find(Number(args.string(at))) !== undefined;
+}
+
+/** Merges this server's reply to the command `name` with those that `ask` gets, unless it is a failure. */
+function joined(
+  own: Reply | Deferred,
+  name: string,
+  ask: (done: (others: Reply[] | ErrorReply) => void) => void,
+): Reply | Deferred {
+  if (!(own instanceof Postponed) && (own instanceof Deferred || isFailure(own))) return own;
+  return new Postponed((done) => {
+    const askOthers = (first: Reply): void =>
+      ask((others) => done(isError(others) ? others : merged(name, [first, ...others])));
+    if (own instanceof Postponed) own.start(askOthers);
+    else askOthers(own);
+  });
+}
+
 /** A client that one node lacks may be at another. */
-function isFailure(reply: Reply): boolean {
+export function isFailure(reply: Reply): boolean {
   return isError(reply) && reply.text !== NO_SUCH_CLIENT;
 }
 
-function merged(replies: readonly Reply[], merge: Merge): Reply {
+/** Makes one reply of those that several servers have given to the command `name`. */
+export function merged(name: string, replies: readonly Reply[]): Reply {
+  const merge = MERGES.get(name) ?? ok;
   const found = replies.filter((reply) => !isError(reply));
   return replies.find(isFailure) ?? (found.length === 0 ? (replies[0] as Reply) : merge(found));
 }

@@ -77,7 +77,11 @@ export class StandalonePort implements PortHandler {
   }
 
   localContext(session: Session): CommandContext {
-    if (!session.mode.isStandalone) return this.#main.localContext(session);
+    return session.mode.isStandalone ? this.contextFor(session) : this.#main.localContext(session);
+  }
+
+  /** The context of this port for any session, such as that of a gateway's client. */
+  contextFor(session: Session): CommandContext {
     return new ServerContext(this.#services, session, false);
   }
 

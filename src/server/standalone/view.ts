@@ -8,7 +8,7 @@ import type {
 import type { NameAndValue } from '../../config/config.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import { infoText } from '../local/info.ts';
-import { LocalView, type ViewHost } from '../local/view.ts';
+import { LocalView, type ViewHost, type Waits } from '../local/view.ts';
 import type { Session } from '../session/session.ts';
 import { standaloneRole } from '../status/role-status.ts';
 import type { ConfigSet } from './config-set.ts';
@@ -16,16 +16,18 @@ import { standaloneSections } from './info.ts';
 import type { LeaderEffects } from './leader-effects.ts';
 import { fixedParameters } from './parameters.ts';
 
-const OF_NODES: ReadonlySet<string> = new Set(['raft.slots', 'raft.peer']);
+const OF_NODES: ReadonlySet<string> = new Set(['raft.slots', 'raft.peer', 'raft.gateway']);
+
+type ConfigSetter = Pick<ConfigSet, 'run'>;
 
 /** This node as clients of the standalone port see it: a master, and the only server. */
 export class StandaloneView extends LocalView {
   readonly #server: ViewHost;
-  readonly #configSet: ConfigSet;
+  readonly #configSet: ConfigSetter;
   readonly #effects: LeaderEffects;
 
-  constructor(server: ViewHost, configSet: ConfigSet, effects: LeaderEffects) {
-    super(server, server.admin);
+  constructor(server: ViewHost, configSet: ConfigSetter, effects: LeaderEffects, copies?: Waits) {
+    super(server, server.admin, copies);
     this.#configSet = configSet;
     this.#effects = effects;
     this.#server = server;

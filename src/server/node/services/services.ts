@@ -1,5 +1,7 @@
 import type { LocalNode, LoginOutcome, NamedLogin } from '../../../commands/local.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
+import type { Session } from '../../session/session.ts';
+import type { GatewayService, LinkedGateways } from './gateway.ts';
 import type { ReplicationService } from './replication.ts';
 import type { HostedWitnesses, ShardingService, SlotReadRules, SlotRules } from './sharding.ts';
 
@@ -13,6 +15,9 @@ export interface Services {
   readonly slots?: SlotRules;
   readonly slotReads?: SlotReadRules;
   readonly witnesses?: HostedWitnesses;
+  /** Only a gateway has this, and only a node has the next. */
+  readonly gateway?: GatewayService;
+  readonly gateways?: LinkedGateways;
 }
 
 /** A service outside the cluster, such as an LDAP directory, that checks the passwords of some users. */
@@ -20,7 +25,9 @@ export interface ExternalLogins {
   /** Whether the service decides about this name. */
   decides(name: string): boolean;
   /** Asks the service, and calls `done` later. `address` is the client's host. */
-  logIn(login: NamedLogin & { address: string; done(outcome: LoginOutcome): void }): void;
+  logIn(
+    login: NamedLogin & { address: string; session: Session; done(outcome: LoginOutcome): void },
+  ): void;
   /** This node has applied a change of users, which a login may be waiting for. */
   usersChanged(): void;
 }
