@@ -8,6 +8,7 @@ export class Locator {
   readonly #addresses: () => readonly Address[];
   #leader = '';
   #turn = 0;
+  #skipped = '';
   #redirect: Address | undefined;
   /** Addresses whose refusal may be that of another cluster, since the last answer. */
   readonly #foreign: Set<string> = new Set();
@@ -20,9 +21,17 @@ export class Locator {
   next(): Address | undefined {
     const addresses = this.#addresses();
     if (this.hasNews()) this.#turn = 0;
-    const address = this.#redirect ?? addresses[this.#turn++ % addresses.length];
+    const inTurn = (): Address | undefined => addresses[this.#turn++ % addresses.length];
+    let address = this.#redirect ?? inTurn();
+    if (address !== undefined && addressText(address) === this.#skipped) address = inTurn();
     this.#redirect = undefined;
+    this.#skipped = '';
     return address;
+  }
+
+  /** The node has not answered. Another is asked next, which knows whether it still leads. */
+  skipOnce(address: Address | undefined): void {
+    this.#skipped = address === undefined ? '' : addressText(address);
   }
 
   /** Whether the group has announced another leader since the last call, and that is not `current`. */

@@ -70,6 +70,7 @@ export class Groups implements ShardingService {
   readonly admin: GroupAdmin;
   readonly discovery: Discovery;
   readonly links: GroupLinks;
+  readonly inbound: InboundLinks;
   readonly policy: ForwardingPolicy;
   readonly sessions: GroupSessions;
   readonly crossGroup: Coordinator;
@@ -106,7 +107,7 @@ export class Groups implements ShardingService {
     this.locks = new LockQueue(host);
     this.moves = new Moves(host, store, calls, this.locks);
     this.intake = new Intake(host, store, this.locks);
-    const inbound = new InboundLinks(host, store, new ChangeSender(host, this.#usesWatches));
+    this.inbound = new InboundLinks(host, store, new ChangeSender(host, this.#usesWatches));
     const requests = new Requests(host, {
       store,
       founding,
@@ -114,7 +115,7 @@ export class Groups implements ShardingService {
       claims: new Claims(host, store, calls, this.#gossip),
       moves: this.moves,
       intake: this.intake,
-      inbound,
+      inbound: this.inbound,
       quarantine,
       describe: () => this.#describe(),
     });
@@ -129,7 +130,9 @@ export class Groups implements ShardingService {
     this.crossGroup = new Coordinator(host, this, this.sessions);
     this.hints = new RouteHints(host, store, calls);
     this.policy = policyFor(host, this);
-    this.changes = new ChangeWatch(host, store, this.links, () => this.#channels.watchedPorts);
+    this.changes = new ChangeWatch(host, store, this.links, {
+      ports: () => this.#channels.watchedPorts,
+    });
     this.definitions = new Definitions(host, { store, calls, requests });
     const { definitions, policy } = this;
     this.#channels = new Channels(host, { store, calls, requests, definitions, policy });

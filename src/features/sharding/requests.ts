@@ -164,7 +164,9 @@ export class Requests {
   #acceptLink(session: Session, args: Args): Reply | Deferred {
     const name = args.string(2);
     const isAllowed = (): boolean => this.#isFromMember(name) || !this.#isOther(name);
-    return this.#parts.inbound.accept(session, args.string(3), args.string(4), isAllowed);
+    const request = { origin: args.string(3), incarnation: args.string(4), isAllowed };
+    const link = this.#parts.inbound.accept(session, request);
+    return isError(link) ? link : DEFERRED;
   }
 
   /** From this node. `args` begin with the subcommand. */
@@ -195,7 +197,7 @@ export class Requests {
     return (view?.state.self ?? replica?.clusterId) !== group;
   }
 
-  /** Whether a proxy link asks for this group as its own members do: see `Calls.linkName`. */
+  /** Whether a proxy link asks for this group as its own members do: see `Calls`. */
   #isFromMember(name: string): boolean {
     const { replica } = this.#host.node;
     const self = (replica?.keyspace.slots ?? replica?.keyspace.formerSlots)?.state.self;

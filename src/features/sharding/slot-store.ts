@@ -46,6 +46,12 @@ export const EXTERNAL: ErrorReply = new ErrorReply(
   'ERR an orchestrator makes the slot map (raft.external-sharding): use RAFT.SHARDGROUP REPLACE',
 );
 
+/** What the proxy and the coordinator need of the slot map. A gateway has its own source of that. */
+export type Routes = Pick<
+  SlotStore,
+  'view' | 'lastView' | 'routes' | 'isApart' | 'isAwaited' | 'leader'
+>;
+
 /** Where this node's slot map is: in its group's replicated state, or in a file while it is a guest. */
 export class SlotStore {
   readonly #host: GroupsHost;

@@ -13,6 +13,7 @@ import { isAbsorbed } from '../../../slots/directory.ts';
 import type { Introductions } from '../discovery/introductions.ts';
 import type { Sightings } from '../discovery/sightings.ts';
 import type { Done, GroupsHost } from '../host.ts';
+import type { LinkTargets } from '../proxy/link-targets.ts';
 import type { SlotStore } from '../slot-store.ts';
 
 /** Election timeouts that a node gets to answer. */
@@ -38,7 +39,7 @@ export interface CallOptions {
 type Lane = 'slots' | 'definitions';
 
 /** This node's connections to the leaders of groups. */
-export class Calls {
+export class Calls implements LinkTargets {
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
   readonly #sightings: Sightings;
@@ -116,10 +117,18 @@ export class Calls {
    * The id that a proxy link to this group asks for. A restored group shares its id with its original, so
    * members use their Raft cluster id, which is new. A leader of 0.2 accepts only the group's id.
    */
-  linkName(group: string): string {
+  #linkName(group: string): string {
     const { replica } = this.#host.node;
     if (replica === null || group !== this.#store.lastView?.state.self) return group;
     return replica.peers.link(replica.leader)?.level === SECOND_LEVEL ? group : replica.clusterId;
+  }
+
+  introduction(group: string): IdentityCheck | undefined {
+    return this.introductions.checkFor(group);
+  }
+
+  linkCommand(group: string, origin: readonly string[]): Words {
+    return ['RAFT.SLOTS', 'PROXY', this.#linkName(group), ...origin];
   }
 
   isConnected(group: string): boolean {

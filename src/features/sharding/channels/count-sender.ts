@@ -1,11 +1,21 @@
 import { subscriberFrames } from '../../../replica/links/published.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { ProxyServer } from '../../../server/proxy/server.ts';
-import { CountChanges } from '../../../server/pubsub/count-changes.ts';
+import { CountChanges, type CountSource } from '../../../server/pubsub/count-changes.ts';
+import type { Subscriptions } from '../../../server/pubsub/subscriptions.ts';
 import type { GroupsHost } from '../host.ts';
 
 /** A node that leaves more unread gets no changes, and all numbers again once it has caught up. */
 const MAX_BACKLOG: number = 32 * 1024 * 1024;
+
+/** A gateway tells every group of its subscribers itself, so they would be counted twice. */
+function withoutGateways(all: Subscriptions): CountSource {
+  return {
+    names: (kind) => all.names(kind),
+    count: (kind, name) => all.count(kind, name) - all.atGateways(kind, name),
+    onChange: (listener) => all.onChange(listener),
+  };
+}
 
 /** On a leader: tells nodes of other groups how many subscribers this group has. */
 export class CountSender {
@@ -33,7 +43,7 @@ export class CountSender {
   }
 
   #send(replica: Replica): void {
-    this.#changes ??= new CountChanges(this.#host.pubsub.subscriptions);
+    this.#changes ??= new CountChanges(withoutGateways(this.#host.pubsub.subscriptions));
     const changed = this.#changes.take(replica);
     for (const [link, isCurrent] of this.#links) {
       if (link.isClosed) this.#links.delete(link);

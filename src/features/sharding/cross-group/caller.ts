@@ -22,7 +22,7 @@ import type { Call, Status } from '../../../slots/commit/calls.ts';
 import type { GroupsHost } from '../host.ts';
 import type { GroupRequest, GroupSessions } from '../keyspace/group-session.ts';
 import { GROUP_GONE } from '../proxy/policy.ts';
-import type { SlotStore } from '../slot-store.ts';
+import type { Routes } from '../slot-store.ts';
 import { Contacts } from './contacts.ts';
 import { ANY_INDEX } from './read-round.ts';
 import { type GroupAnswer, type GroupPart, OWN_READ, type Steps, type Word } from './work.ts';
@@ -60,7 +60,7 @@ interface SendOptions {
 /** Sends the calls of the commit protocol to the leaders of the groups. */
 export class Caller {
   readonly #host: GroupsHost;
-  readonly #store: SlotStore;
+  readonly #store: Routes;
   readonly #sessions: GroupSessions;
   readonly #commands: ReadonlyMap<string, DataCommand>;
   /** By home. */
@@ -69,7 +69,7 @@ export class Caller {
   lentBytes = 0;
   readonly contacts: Contacts = new Contacts();
 
-  constructor(host: GroupsHost, store: SlotStore, sessions: GroupSessions) {
+  constructor(host: GroupsHost, store: Routes, sessions: GroupSessions) {
     this.#host = host;
     this.#store = store;
     this.#sessions = sessions;

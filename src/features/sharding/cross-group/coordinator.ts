@@ -20,7 +20,7 @@ import type { SlotView } from '../../../slots/slot-view.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
 import { Batches } from '../pipelines/batches.ts';
-import type { SlotStore } from '../slot-store.ts';
+import type { Routes } from '../slot-store.ts';
 import { BlockedJob } from './blocked-job.ts';
 import { Caller } from './caller.ts';
 import type { Contacts } from './contacts.ts';
@@ -34,7 +34,7 @@ import { type Cluster, Transaction } from './transaction.ts';
 import { operation, type Steps, type Word } from './work.ts';
 
 export interface CoordinatorParts {
-  readonly store: SlotStore;
+  readonly store: Routes;
   readonly hints: { refresh(): void };
   readonly suggestions: { note(keys: readonly KeyName[], isScript: boolean): void };
 }
@@ -146,8 +146,8 @@ export class Coordinator implements Cluster, Destination {
   slotFor(session: Session, command: DataCommand, args: Args, slot: number): number {
     if (isPlain(command) || slot === SEVERAL_SLOTS || !this.serves(session, command)) return slot;
     if (command.usesIndex === 'contents') return SEVERAL_SLOTS;
-    const keyspace = this.#host.node.replica?.keyspace;
-    if (keyspace === undefined || session.transport.kind === 'own') return slot;
+    const { keyspace } = this.#host.node;
+    if (keyspace === null || session.transport.kind === 'own') return slot;
     return this.#reach.exceeds(keyspace, command, args, slot) ? SEVERAL_SLOTS : slot;
   }
 
@@ -207,7 +207,8 @@ export class Coordinator implements Cluster, Destination {
     }
     host.pubsub.tracking.hasReadElsewhere(pending, host.table, body);
     // This node counts the steps that it runs itself.
-    const runsHere = !plan.isRead || host.node.replica?.isLeader === true;
+    const { replica } = host.node;
+    const runsHere = replica !== null && (!plan.isRead || replica.isLeader);
     if (runsHere && plan.parts.get(this.view.state.self)?.steps.length) return;
     host.statistics.observer.ranElsewhere(pending.command, host.now() - sentAt, isError(reply));
   }

@@ -6,7 +6,7 @@ import type { Decision, Lock } from '../../../slots/commit/ledger.ts';
 import { completeDecision, resolveLock } from '../../../slots/commit/recovery.ts';
 import type { GroupsHost } from '../host.ts';
 import { isGone } from '../proxy/policy.ts';
-import type { SlotStore } from '../slot-store.ts';
+import type { Routes } from '../slot-store.ts';
 import type { Caller } from './caller.ts';
 
 /** Stands for the home of all decisions, which may wait for any group. */
@@ -15,7 +15,7 @@ const DECISIONS = '';
 /** On a leader: finishes the transactions that their coordinators have left. */
 export class Resolver {
   readonly #host: GroupsHost;
-  readonly #store: SlotStore;
+  readonly #store: Routes;
   readonly #caller: Caller;
   /** When each record was first seen, by the monotonic clock. The log's may stand still. */
   readonly #seenAt: WeakMap<Lock | Decision, number> = new WeakMap();
@@ -27,7 +27,7 @@ export class Resolver {
   /** Times that a lock was held for so long that its home was asked. */
   inquiries = 0;
 
-  constructor(host: GroupsHost, store: SlotStore, caller: Caller) {
+  constructor(host: GroupsHost, store: Routes, caller: Caller) {
     this.#host = host;
     this.#store = store;
     this.#caller = caller;

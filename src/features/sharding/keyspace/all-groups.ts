@@ -22,7 +22,7 @@ import {
 } from '../../../slots/ranges.ts';
 import type { EpochRange } from '../../../slots/state.ts';
 import type { Done, GroupsHost } from '../host.ts';
-import type { SlotStore } from '../slot-store.ts';
+import type { Routes } from '../slot-store.ts';
 import type { GroupSessions, Step } from './group-session.ts';
 import { type Part, type Policy, policyOf } from './merging.ts';
 
@@ -37,7 +37,7 @@ const TOO_OLD = new ErrorReply(
 
 export interface AllGroupsParts {
   readonly host: GroupsHost;
-  readonly store: SlotStore;
+  readonly store: Routes;
   readonly sessions: GroupSessions;
   /** Milliseconds after which no new attempt begins. */
   readonly timeout: number;

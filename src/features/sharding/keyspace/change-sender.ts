@@ -16,7 +16,6 @@ import {
   FRAME_CHANGED_KEYS,
   FRAME_NOTIFICATIONS,
   FRAME_SIZES,
-  FRAME_WATCH,
   FRAME_WATCHING,
 } from '../proxy/frames.ts';
 import { type Position, RecentMessages } from './recent-messages.ts';
@@ -35,7 +34,7 @@ interface Watcher {
   hasMissed: boolean;
 }
 
-/** On a leader: tells nodes of other groups what happens to the keys here, for their standalone clients. */
+/** On a leader: tells gateways and nodes of other groups what happens here, for their standalone clients. */
 export class ChangeSender implements KeyObserver {
   readonly #host: GroupsHost;
   readonly #watchers: Map<ProxyServer, Watcher> = new Map();
@@ -68,20 +67,22 @@ export class ChangeSender implements KeyObserver {
     });
   }
 
-  receive(link: ProxyServer, { type, header, body }: Frame): void {
-    if (type !== FRAME_WATCH) return;
+  /** A node or a gateway says what it wants to hear of. */
+  receive(link: ProxyServer, { header, body }: Frame): void {
     const [serial = 0, index = 0, number = 0, age, time] = readNumbers(header) ?? [];
     this.#sendKeys();
     const hasMissed = this.#watchers.get(link)?.hasMissed === true;
     this.#watchers.set(link, { prefixes: wordsIn(body), sizes: null, index: 0, hasMissed: false });
     this.#observe();
-    if (age !== undefined) this.#counts.add(link);
+    if (age !== undefined && link.gateway === null) this.#counts.add(link);
     const since = time ?? this.#host.now() - (age ?? 0);
     const hasGap = hasMissed || (age !== undefined && this.#lacksAfter([index, number], since));
     if (hasGap) send(link, FRAME_NOTIFICATIONS, [index, number, serial, 1], NO_WORDS);
     const missed = age === undefined ? [] : this.#recent.after([index, number], since);
-    for (const { position, messages } of missed)
-      send(link, FRAME_NOTIFICATIONS, [...position, serial], encodeMessages(messages));
+    for (const { position, messages } of missed) {
+      const body = encodeFor(link, messages);
+      if (body.length > 0) send(link, FRAME_NOTIFICATIONS, [...position, serial], body);
+    }
     send(link, FRAME_WATCHING, [serial, ...this.#position], NO_WORDS);
     link.flush();
   }
@@ -129,8 +130,13 @@ export class ChangeSender implements KeyObserver {
   }
 
   #notify(all: readonly Message[], index: number, isReplayed = false): void {
-    if (!this.#host.node.replica?.keyspace.slots) return;
-    const carries = this.#carriesMessages();
+    const isSharded = Boolean(this.#host.node.replica?.keyspace.slots);
+    if (!isSharded && !this.#host.pubsub.hasGateways) {
+      // A gateway that has been away for long must learn that nobody has kept this for it.
+      this.#recent.lacks([index || this.#position[0] + 1, 0], Number.NEGATIVE_INFINITY);
+      return;
+    }
+    const carries = !isSharded || this.#carriesMessages();
     const messages = all.filter(
       (one) => one.isNotification || (carries && this.#host.pubsub.crossesGroups(one.kind)),
     );
@@ -145,10 +151,14 @@ export class ChangeSender implements KeyObserver {
       messages,
     });
     if (this.#watchers.size === 0) return;
-    const body = encodeMessages(messages);
-    for (const [link, watcher] of this.#watchers)
+    let forNodes: Buffer | undefined;
+    for (const [link, watcher] of this.#watchers) {
+      if (link.gateway === null) forNodes ??= encodeFor(link, messages);
+      const body = (link.gateway === null && forNodes) || encodeFor(link, messages);
+      if (body.length === 0) continue;
       if (link.socket.buffered < MAX_BACKLOG) this.#sendMessages(link, watcher, position, body);
       else watcher.hasMissed = true;
+    }
     this.#host.touch();
   }
 
@@ -190,7 +200,7 @@ export class ChangeSender implements KeyObserver {
       .flatMap((db, index) => (db.size === 0 ? [] : [index, db.servedSize, db.deadlines]))
       .map(String);
     for (const [link, watcher] of this.#watchers) {
-      if (link.isClosed) this.#watchers.delete(link);
+      if (link.isClosed || link.isIdle) this.#watchers.delete(link);
       else if (
         (watcher.hasMissed || watcher.index < applied) &&
         link.socket.buffered < MAX_BACKLOG
@@ -198,7 +208,7 @@ export class ChangeSender implements KeyObserver {
         this.#sendMessages(link, watcher, this.#position, NO_WORDS);
         link.flush();
       }
-      if (link.isClosed || watcher.sizes === sizes.join()) continue;
+      if (link.isClosed || link.gateway !== null || watcher.sizes === sizes.join()) continue;
       watcher.sizes = sizes.join();
       send(link, FRAME_SIZES, [], sizes.length === 0 ? NO_WORDS : encodeCommand(sizes));
       link.flush();
@@ -207,7 +217,10 @@ export class ChangeSender implements KeyObserver {
   }
 }
 
-function encodeMessages(messages: readonly Message[]): Buffer {
+/** A node gets all messages, and a gateway only those that its clients have subscribed to. */
+function encodeFor({ gateway }: ProxyServer, all: readonly Message[]): Buffer {
+  const messages = gateway === null ? all : all.filter((message) => gateway.wants(message));
+  if (messages.length === 0) return NO_WORDS;
   return encodeCommand(
     messages.flatMap((one) => [one.isNotification ? '' : one.kind, one.channel, one.text]),
   );

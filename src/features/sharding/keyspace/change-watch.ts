@@ -21,7 +21,7 @@ import {
 } from '../proxy/frames.ts';
 import type { GroupLink } from '../proxy/group-link.ts';
 import type { GroupLinks, LinkWatcher } from '../proxy/group-links.ts';
-import type { SlotStore } from '../slot-store.ts';
+import type { Routes } from '../slot-store.ts';
 import { wordsIn } from './change-sender.ts';
 import type { Position } from './recent-messages.ts';
 
@@ -40,6 +40,8 @@ class Watched {
   readonly leaps: LeapWatch = new LeapWatch();
   /** The serial number of the watch that has asked for missed messages on this connection; 0: none. */
   asked = 0;
+  /** No message is wanted from before its first confirmation, because the subscriber waits for that. */
+  isNew = false;
   sizes: readonly number[] = [];
   /** When its link last worked. */
   heardAt = 0;
@@ -62,6 +64,14 @@ interface Waiter {
   readonly serial: number;
   readonly deadline: number;
   readonly done: (failure: ErrorReply | null) => void;
+  /** It does not wait for a group that has been out of reach for a while. */
+  readonly skipsSilent?: boolean;
+}
+
+export interface WatchScope {
+  ports(): WatchedPorts;
+  /** On a gateway: the groups to watch now. A node watches the other groups. */
+  groups?(): string[];
 }
 
 const isStandalone = (session: Session): boolean => session.mode.isStandalone;
@@ -74,9 +84,10 @@ const isStandalone = (session: Session): boolean => session.mode.isStandalone;
  */
 export class ChangeWatch implements LinkWatcher, RemoteChanges {
   readonly #host: GroupsHost;
-  readonly #store: SlotStore;
+  readonly #store: Routes;
   readonly #links: GroupLinks;
-  readonly #carried: () => WatchedPorts;
+  readonly #scope: WatchScope;
+  #isStarted = false;
   readonly #groups: Map<string, Watched> = new Map();
   /** Up to where each group's messages have arrived. It outlasts the loading of a snapshot. */
   readonly #positions: Map<string, Position> = new Map();
@@ -94,13 +105,13 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   #unlinked: readonly string[] = [];
   readonly #hasStandalonePort: boolean;
 
-  constructor(host: GroupsHost, store: SlotStore, links: GroupLinks, carried: () => WatchedPorts) {
-    this.#carried = carried;
+  constructor(host: GroupsHost, store: Routes, links: GroupLinks, scope: WatchScope) {
+    this.#scope = scope;
     this.#host = host;
     this.#servesSince = host.world.clock.monotonic();
     this.#store = store;
     this.#links = links;
-    this.#hasStandalonePort = host.settings.raftStandalonePort > 0;
+    this.#hasStandalonePort = host.settings.raftStandalonePort > 0 || scope.groups !== undefined;
     if (this.#hasStandalonePort) this.#start();
     host.events.started.add(() => {
       const { tracking, subscriptions } = host.pubsub;
@@ -110,11 +121,11 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   }
 
   #subscribed(): void {
-    if (this.#links.watcher === null && !this.#host.pubsub.subscriptions.isEmpty) this.update();
+    if (!this.#isStarted && !this.#host.pubsub.subscriptions.isEmpty) this.update();
   }
 
   update(): void {
-    if (this.#links.watcher === null) {
+    if (!this.#isStarted) {
       this.#servesSince = this.#host.now();
       this.#start();
     }
@@ -123,7 +134,8 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
 
   #start(): void {
     const host = this.#host;
-    this.#links.watcher = this;
+    this.#isStarted = true;
+    this.#links.watchers.push(this);
     host.events.tick.add(() => this.#refresh());
     host.events.turnEnded.add(({ keyspace: { slots } }) => {
       if (slots?.state.groups !== this.#seen?.state.groups) this.#refresh();
@@ -132,9 +144,10 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   }
 
   get #others(): string[] {
+    if (this.#scope.groups !== undefined) return this.#scope.groups();
     const { view, isApart } = this.#store;
     if (view === null || isApart || this.#host.node.replica === null) return [];
-    const ports = this.#carried();
+    const ports = this.#scope.ports();
     if (!this.#hasStandalonePort && ports !== 'all') return [];
     // A new group may deliver no messages until it has the cluster's users. Then it fetches them.
     if (ports === 'none' && this.#host.node.level > SECOND_LEVEL) return [];
@@ -165,6 +178,18 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     this.#settle();
   }
 
+  /** On a gateway: calls back once the groups have heard all that was sent to them, or cannot be reached. */
+  confirm(done: () => void): void {
+    this.#refresh(true);
+    const deadline = this.#host.now() + ELECTIONS * this.#host.settings.raftElectionTimeout;
+    const confirmed = (): void => {
+      for (const watched of this.#groups.values()) watched.isNew = false;
+      done();
+    };
+    this.#waiters.push({ serial: this.#serial, deadline, done: confirmed, skipsSilent: true });
+    this.#settle();
+  }
+
   /** This node has heard of all groups that joined before then. A pause puts that time further back. */
   get #knownUntil(): number {
     const lag = ELECTIONS * this.#host.settings.raftElectionTimeout;
@@ -172,34 +197,38 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     return (now - this.#pause.until < lag ? this.#pause.from : now) - lag;
   }
 
-  #refresh(): void {
+  #refresh(asksAgain = false): void {
     const now = this.#host.now();
     if (now - this.#refreshedAt > this.#host.settings.raftElectionTimeout)
       this.#pause = { from: this.#refreshedAt, until: now };
     this.#refreshedAt = now;
     this.#noticeLinks();
-    const isRelayed = !this.#hasStandalonePort && this.#carried() === 'standalone';
+    const isRelayed = !this.#hasStandalonePort && this.#scope.ports() === 'standalone';
     if (isRelayed || this.#host.pubsub.subscriptions.isEmpty) this.#servesSince = this.#host.now();
     const others = this.#others;
     if (others.length + this.#groups.size === 0) return;
     const prefixes = this.#host.pubsub.tracking.prefixesAcrossGroups();
+    const isFirst = this.#scope.groups !== undefined && this.#groups.size === 0;
     const isChanged =
+      asksAgain ||
       JSON.stringify(prefixes) !== JSON.stringify(this.#prefixes) ||
       others.some((group) => !this.#groups.has(group));
     this.#prefixes = prefixes;
     if (isChanged) this.#serial++;
     const { inCluster } = this.#host.pubsub;
-    const limit = this.#host.now() - COUNTED_ELECTIONS * this.#host.settings.raftElectionTimeout;
+    const limit = this.#silentBefore;
     for (const [group, { heardAt }] of this.#groups) {
       if (others.includes(group)) continue;
       if (heardAt < limit) this.#missed(`group ${group} has left while it was out of reach`);
       this.#groups.delete(group);
+      if (others.length === 0 && this.#scope.groups !== undefined) this.#positions.delete(group);
       inCluster.forget(group);
     }
     for (const group of others) {
       const link = this.#links.linkTo(group);
       const watched = this.#groups.get(group) ?? new Watched();
       this.#groups.set(group, watched);
+      watched.isNew ||= isFirst;
       watched.heardAt = link.readyAt;
       const cluster = this.#store.view?.group(group)?.cluster;
       if ((watched.cluster ?? cluster) !== cluster) this.#missed(`group ${group} was restored`);
@@ -208,6 +237,10 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
       if (!link.isReady && link.readyAt < limit) inCluster.forget(group);
     }
     this.#settle();
+  }
+
+  get #silentBefore(): number {
+    return this.#host.now() - COUNTED_ELECTIONS * this.#host.settings.raftElectionTimeout;
   }
 
   /** A group that gets an address is not new, and may have published all along. */
@@ -225,7 +258,9 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     const waiters = this.#waiters;
     this.#waiters = [];
     for (const waiter of waiters) {
-      const [late] = [...this.#groups].find(([, { confirmed }]) => confirmed < waiter.serial) ?? [];
+      const isLate = ({ confirmed, heardAt }: Watched): boolean =>
+        confirmed < waiter.serial && !(waiter.skipsSilent && heardAt < this.#silentBefore);
+      const [late] = [...this.#groups].find(([, watched]) => isLate(watched)) ?? [];
       if (late === undefined) waiter.done(null);
       else if (this.#host.now() < waiter.deadline) this.#waiters.push(waiter);
       else {
@@ -252,7 +287,11 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
       Math.ceil(this.#host.now() - watched.since),
       link.leaderTime(watched.since),
     ];
-    link.tell(FRAME_WATCH, [this.#serial, ...(watched.asked > 0 ? [] : missing)], body);
+    link.tell(
+      FRAME_WATCH,
+      [this.#serial, ...(watched.asked > 0 || watched.isNew ? [] : missing)],
+      body,
+    );
     watched.asked = link.isReady ? watched.asked || this.#serial : 0;
   }
 
@@ -288,7 +327,8 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
       tracking.changedElsewhere(body.length === 0 ? null : wordsIn(body), first);
     else if (type === FRAME_WATCHING && watched.accepts(first)) {
       // Clients that were tracking before may have missed changes.
-      if (watched.confirmed === 0) tracking.changedElsewhere(null);
+      if (watched.confirmed === 0 && !watched.isNew) tracking.changedElsewhere(null);
+      watched.isNew = false;
       watched.confirmed = first;
       this.#positions.set(group, [second, third]);
       this.#settle();
@@ -307,13 +347,13 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   }
 
   #missed(why: string): void {
-    this.#host.pubsub.disconnect(why, this.#carried() === 'all' ? undefined : isStandalone);
+    this.#host.pubsub.disconnect(why, this.#scope.ports() === 'all' ? undefined : isStandalone);
   }
 
   #notifications(group: string, position: Position, words: readonly string[]): void {
     const { subscriptions } = this.#host.pubsub;
     this.#positions.set(group, position);
-    const ports = this.#carried();
+    const ports = this.#scope.ports();
     for (let i = 0; i < words.length; i += 3) {
       const [kind, channel = '', text = ''] = words.slice(i, i + 3);
       if (kind !== '' && ports === 'none') continue;
@@ -329,7 +369,7 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     const { clients, pubsub, statistics, node } = this.#host;
     const { client = 0, event } = unpackEvent(frame) ?? {};
     const session = clients.get(client)?.session;
-    const isOwn = group === this.#store.view?.state.self;
+    const isOwn = node.replica !== null && group === this.#store.view?.state.self;
     // A leader has logged it itself, and the index of another group's entry means nothing here.
     if (event?.kind === 'slow' && !(isOwn && node.replica?.isLeader === true))
       statistics.observer.wasSlow(session ?? null, isOwn ? event : { ...event, index: 0 });

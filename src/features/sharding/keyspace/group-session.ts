@@ -18,9 +18,14 @@ export interface Step {
   readonly body: Buffer;
 }
 
-export interface GroupRequest extends Step, Pick<Receiver, 'onOverdue'> {
+export interface GroupRequest extends Pick<Step, 'body'>, Pick<Receiver, 'onOverdue'> {
+  /** Only a gateway sends local commands. */
+  readonly command: PendingReply['command'];
   /** Whose user, database, protocol and tracking count; null: it is this node's own. */
-  readonly client: PendingReply | null;
+  readonly client: Pick<
+    PendingReply,
+    'session' | 'user' | 'db' | 'protocol' | 'observation'
+  > | null;
   readonly asNode?: boolean;
   /** How much of an outage it waits out with its client: all (the default), only once it is sent, or none. */
   readonly patience?: 'full' | 'outcome' | 'none';
@@ -95,7 +100,7 @@ export class GroupSessions {
     const { command, body, client, group, slot = NO_SLOT } = request;
     const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE, command, null);
     pending.slot = slot;
-    pending.isPatient = command.blocking !== undefined;
+    pending.isPatient = command.kind !== 'local' && command.blocking !== undefined;
     pending.arrivedAt = this.#host.now();
     pending.observation = client?.observation ?? 0;
     pending.receiver = receiver;

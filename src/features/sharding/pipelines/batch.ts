@@ -118,7 +118,8 @@ export class Batch {
     const { slot, session, command } = pending;
     host.pubsub.tracking.hasReadElsewhere(pending, host.table, body);
     // This node counts the steps that it runs itself.
-    const runsOwnPart = this.#first.isWrite || host.node.replica?.isLeader === true;
+    const { replica } = host.node;
+    const runsOwnPart = replica !== null && (this.#first.isWrite || replica.isLeader);
     if (session.mode.isStandalone && !(runsOwnPart && (slot < 0 || cluster.view.serves(slot))))
       host.statistics.observer.ranElsewhere(command, took, hasFailed);
   }

@@ -9,6 +9,10 @@ export const FRAME_OUTCOME = 40;
 export const FRAME_READY = 41;
 /** Header: an index. The replies of all entries up to there precede this frame. */
 export const FRAME_SETTLED = 42;
+/** From a gateway: the link is idle from now on. The leader answers with the same frame. */
+export const FRAME_IDLE = 48;
+/** Milliseconds between two such frames. */
+export const IDLE_INTERVAL = 5000;
 
 // A node with a standalone port or subscribers watches the other groups. Bodies are lists of words,
 // encoded like a command.

@@ -41,17 +41,23 @@ import { judge } from '../../../server/proxy/in-doubt.ts';
 import { Link } from '../../../server/proxy/link.ts';
 import { NEVER_SLOW, outageFlag, slowThreshold } from '../../../server/proxy/observation.ts';
 import { commandNumbers, NOT_LEADING, unpackReplyHead } from '../../../server/proxy/protocol.ts';
-import { MEASURE, MONITOR, NO_LOOP, NO_TOUCH, TRACK } from '../../../server/session/observation.ts';
+import {
+  MEASURE,
+  MONITOR,
+  NO_LOOP,
+  NO_TOUCH,
+  STANDALONE,
+  TRACK,
+} from '../../../server/session/observation.ts';
 import type { Timer } from '../../../world/world.ts';
-import type { Calls } from '../calls/calls.ts';
 import type { GroupsHost } from '../host.ts';
-import { FRAME_OUTCOME, FRAME_READY, FRAME_SETTLED } from './frames.ts';
+import { FRAME_IDLE, FRAME_OUTCOME, FRAME_READY, FRAME_SETTLED } from './frames.ts';
+import type { LinkTargets } from './link-targets.ts';
+import { SilenceWatch } from './silence-watch.ts';
 
 /** Milliseconds before another node is tried, and after a redirect. */
 const RETRY_DELAY = 30;
 const REDIRECT_DELAY = 2;
-/** Election timeouts of silence after which the connection is replaced. */
-const SILENT_ELECTIONS = 1.5;
 /** The modes of a client that the leader is told. */
 const OF_CLIENT: number = TRACK | NO_LOOP | NO_TOUCH | MONITOR | MEASURE;
 const MALFORMED = new ErrorReply('malformed greeting');
@@ -74,7 +80,7 @@ export interface GroupLinkEvents {
  */
 export class GroupLink extends Link {
   readonly #host: GroupsHost;
-  readonly #calls: Calls;
+  readonly #targets: LinkTargets;
   readonly #group: string;
   readonly #locator: Locator;
   readonly #events: GroupLinkEvents;
@@ -101,22 +107,17 @@ export class GroupLink extends Link {
   #user = '';
   /** The leader's clock minus this node's, at least. */
   #clockOffset = 0;
-  #heardAt = 0;
-  /** Since when a leader with unanswered reads was silent, until the next connection is ready. */
-  #silentSince: number | null = null;
-  /** Until then, silence does not end the connection, if it has begun before `#busyUntil`. */
-  #patientUntil = 0;
-  /** An election timeout after the leader was last thought to be busy with a read. */
-  #busyUntil = 0;
+  readonly #watch: SilenceWatch;
   #timer: Timer | null = null;
 
-  constructor(host: GroupsHost, calls: Calls, group: string, events: GroupLinkEvents) {
+  constructor(host: GroupsHost, targets: LinkTargets, group: string, events: GroupLinkEvents) {
     super();
     this.#host = host;
-    this.#calls = calls;
+    this.#targets = targets;
     this.#group = group;
-    this.#locator = new Locator(() => calls.addresses(group));
+    this.#locator = new Locator(() => targets.addresses(group));
     this.#events = events;
+    this.#watch = new SilenceWatch(host.settings);
     this.origin = FIRST_FOREIGN_NODE + (host.world.random.uint32() >>> 1);
     this.#incarnation = host.world.random.uint32();
     this.usedAt = host.now();
@@ -155,7 +156,10 @@ export class GroupLink extends Link {
       this.#user = user;
       this.#writer.add(frameHead(FRAME_PROXY_USER, Buffer.from(user, 'latin1'), 0));
     }
-    this.#observe(observation | outageFlag(pending.session));
+    // A group that has been sharded meanwhile then refuses what it could answer only in part.
+    const scope = this.#targets.expectsAllKeys?.() === true ? STANDALONE : 0;
+    this.#observe(observation | scope | outageFlag(pending.session));
+    this.#watch.sent(now);
     const request = ++this.#sequence;
     const deadline = Math.max(
       0,
@@ -206,6 +210,13 @@ export class GroupLink extends Link {
     if (!this.isReady) return;
     this.#writer.head(type, numbers, body?.length ?? 0);
     if (body !== undefined) this.#writer.add(body);
+    this.flush();
+  }
+
+  /** The same for frames that are encoded already. */
+  tellFrames(frames: Iterable<Uint8Array>): void {
+    if (!this.isReady) return;
+    for (const frame of frames) this.#writer.add(frame);
     this.flush();
   }
 
@@ -299,17 +310,21 @@ export class GroupLink extends Link {
     this.#expire(now);
     if (this.#connection === null) return;
     if (this.isReady) this.readyAt = now;
-    this.tell(FRAME_ALIVE, []);
-    const { raftElectionTimeout } = this.#host.settings;
-    const isSilent = now - this.#heardAt > SILENT_ELECTIONS * raftElectionTimeout;
-    const isPatient = now < this.#patientUntil && this.#heardAt < this.#busyUntil;
-    if (isSilent && isPatient) this.#busyUntil = now + raftElectionTimeout;
-    if (isSilent && !isPatient) {
-      const hasReads = [...this.unanswered.inOrder().values()].some(({ isWrite }) => !isWrite);
-      if (this.isReady && hasReads) this.#silentSince = this.#heardAt;
+    const mayIdle = this.#mayIdle(now);
+    if (this.#watch.staysIdle(now, mayIdle)) return;
+    this.tell(mayIdle ? FRAME_IDLE : FRAME_ALIVE, []);
+    if (this.#watch.isSilent(now)) {
+      if (this.isReady && [...this.unanswered.inOrder().values()].some(mayKeepBusy))
+        this.#watch.suspectBusy();
+      this.#locator.skipOnce(this.#address);
       this.renew('no answer');
     } else if (this.#locator.hasNews(this.#address))
       this.renew('it no longer leads', REDIRECT_DELAY);
+  }
+
+  #mayIdle(now: number): boolean {
+    const isUnused = this.isReady && this.unanswered.size === 0 && this.#watch.isUnused(now);
+    return isUnused && this.#targets.mayIdle?.() === true;
   }
 
   renew(why: string, delay: number = RETRY_DELAY): void {
@@ -323,7 +338,7 @@ export class GroupLink extends Link {
     const { isReady, hasTracked } = this;
     this.#connection = null;
     this.isReady = false;
-    this.#patientUntil = 0;
+    this.#watch.closed();
     this.hasTracked = false;
     this.#observation = 0;
     this.#slowFrom = NEVER_SLOW;
@@ -344,22 +359,22 @@ export class GroupLink extends Link {
     this.#writer = new FrameWriter();
     this.#outcomes = new Map();
     this.#user = '';
-    this.#heardAt = this.#host.now();
+    this.#watch.heard(this.#host.now());
     const connection = new Connection(peerSetup(this.#host, NO_TIMEOUT), this.#address, {
       ready: () => {
-        this.#heardAt = this.#host.now();
+        this.#watch.heard(this.#host.now());
       },
       failed: (error) => this.#refused(error),
     });
     this.#connection = connection;
     const address = this.#address;
-    const check = this.#calls.introductions.checkFor(this.#group);
+    const check = this.#targets.introduction?.(this.#group);
     if (check === undefined) this.#upgrade(connection);
     else
       connection.send(check.question, (reply) => {
         const refusal = check.judge(reply, address);
         if (connection !== this.#connection) return;
-        this.#heardAt = this.#host.now();
+        this.#watch.heard(this.#host.now());
         if (refusal === null) this.#upgrade(connection);
         else this.#refused(refusal);
       });
@@ -367,20 +382,18 @@ export class GroupLink extends Link {
 
   #upgrade(connection: Connection): void {
     const origin = [`${this.origin}`, `${this.#incarnation}`];
-    connection.send(
-      ['RAFT.SLOTS', 'PROXY', this.#calls.linkName(this.#group), ...origin],
-      (reply) => {
-        if (connection !== this.#connection) return;
-        if (reply instanceof SimpleString) this.#readFrames(connection);
-        else this.#refused(isError(reply) ? reply : MALFORMED);
-      },
-    );
+    const isInDoubt = [...this.unanswered.inOrder().values()].some(({ isWrite }) => isWrite);
+    connection.send(this.#targets.linkCommand(this.#group, origin, isInDoubt), (reply) => {
+      if (connection !== this.#connection) return;
+      if (reply instanceof SimpleString) this.#readFrames(connection);
+      else this.#refused(isError(reply) ? reply : MALFORMED);
+    });
   }
 
   #readFrames(connection: Connection): void {
     const reader = new FrameReader();
     connection.upgrade((chunk) => {
-      this.#heardAt = this.#host.now();
+      this.#watch.heard(this.#host.now());
       reader.push(chunk);
       while (connection === this.#connection) {
         const next = reader.next();
@@ -394,20 +407,6 @@ export class GroupLink extends Link {
   #refused(error: ErrorReply): void {
     const delay = isTransient(error) ? RETRY_DELAY : this.#host.settings.raftElectionTimeout;
     this.renew(error.text, this.#locator.refused(error) ? REDIRECT_DELAY : delay);
-  }
-
-  /**
-   * A leader that answers again in the same term may only have been busy with a read of this link. That is
-   * sent again now, and would be cut off again and again, so it gets twice as long as the silence lasted.
-   */
-  #allowForLongReads(term: Term): void {
-    const { raftProxyResponseTimeout, raftElectionTimeout } = this.#host.settings;
-    const now = this.#host.now();
-    const silence = this.#silentSince === null || term !== this.#term ? 0 : now - this.#silentSince;
-    this.#patientUntil =
-      now + Math.min(2 * silence, raftProxyResponseTimeout + raftElectionTimeout);
-    this.#busyUntil = now + raftElectionTimeout;
-    this.#silentSince = null;
   }
 
   #receive(frame: Frame): void {
@@ -427,6 +426,8 @@ export class GroupLink extends Link {
     else if (type === FRAME_PROXY_PING) {
       this.#writer.head(FRAME_PROXY_PING, [], 0);
       this.flush();
+    } else if (type === FRAME_IDLE) {
+      if (this.#mayIdle(this.#host.now())) this.#watch.beginIdle(this.#host.now());
     } else if (type === FRAME_SETTLED) {
       this.#acknowledged = asLogIndex(first);
       this.applied = Math.max(this.applied, first);
@@ -434,7 +435,7 @@ export class GroupLink extends Link {
       this.#outcomes.set(first, body);
     else if (type === FRAME_READY) {
       const isComplete = droppedUpTo <= this.#acknowledged;
-      this.#allowForLongReads(asTerm(first));
+      this.#watch.opened(this.#host.now(), asTerm(first) === this.#term);
       this.#term = asTerm(first);
       this.#acknowledged = asLogIndex(applied);
       this.applied = applied;
@@ -444,4 +445,9 @@ export class GroupLink extends Link {
       this.#recover(isComplete);
     } else this.#events.frame(frame);
   }
+}
+
+/** A command without an entry, which is sent again after a silence that it may itself have caused. */
+function mayKeepBusy({ isWrite, pending }: ProxiedCommand): boolean {
+  return !isWrite || pending.command.kind === 'local';
 }

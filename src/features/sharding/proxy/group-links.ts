@@ -1,8 +1,8 @@
 import type { Frame } from '../../../replica/links/frame.ts';
-import type { Calls } from '../calls/calls.ts';
 import type { GroupsHost } from '../host.ts';
-import type { SlotStore } from '../slot-store.ts';
+import type { Routes } from '../slot-store.ts';
 import { GroupLink } from './group-link.ts';
+import type { LinkTargets } from './link-targets.ts';
 
 /** Milliseconds after which an unused link is closed. */
 const IDLE_LINK = 60_000;
@@ -10,37 +10,44 @@ const IDLE_LINK = 60_000;
 /** Hears what happens on the links besides replies. */
 export interface LinkWatcher {
   /** Ahead of all commands on this connection. */
-  ready(group: string, link: GroupLink): void;
+  ready?(group: string, link: GroupLink): void;
   frame(group: string, frame: Frame): void;
-  lost(group: string, hasTracked: boolean): void;
+  lost?(group: string, hasTracked: boolean): void;
 }
 
 /** This node's links to the leaders of the groups, which are open while they are used. */
 export class GroupLinks {
   readonly #host: GroupsHost;
-  readonly #store: SlotStore;
-  readonly #calls: Calls;
+  readonly #store: Routes;
+  readonly #targets: LinkTargets;
   readonly #links: Map<string, GroupLink> = new Map();
-  watcher: LinkWatcher | null = null;
+  readonly watchers: LinkWatcher[] = [];
 
-  constructor(host: GroupsHost, store: SlotStore, calls: Calls) {
+  constructor(host: GroupsHost, store: Routes, targets: LinkTargets) {
     this.#host = host;
     this.#store = store;
-    this.#calls = calls;
-    host.events.tick.add(() => this.#tick());
+    this.#targets = targets;
+    host.events.tick.add(() => this.tick());
   }
 
   /** Opens it if there is none, and keeps it from being closed as idle. */
   linkTo(group: string): GroupLink {
     let link = this.#links.get(group);
     if (link === undefined) {
-      link = new GroupLink(this.#host, this.#calls, group, {
-        isOwnGroup: () => group === this.#store.lastView?.state.self,
+      link = new GroupLink(this.#host, this.#targets, group, {
+        isOwnGroup: () =>
+          this.#host.node.mirror === null && group === this.#store.lastView?.state.self,
         hasLeft: () => this.#store.lastView?.group(group)?.status === 'forgotten',
         hasMoved: (slot) => (this.#store.routes?.destination(slot) ?? group) !== group,
-        ready: (ready) => this.watcher?.ready(group, ready),
-        frame: (frame) => this.watcher?.frame(group, frame),
-        lost: (hasTracked) => this.watcher?.lost(group, hasTracked),
+        ready: (ready) => {
+          for (const watcher of this.watchers) watcher.ready?.(group, ready);
+        },
+        frame: (frame) => {
+          for (const watcher of this.watchers) watcher.frame(group, frame);
+        },
+        lost: (hasTracked) => {
+          for (const watcher of this.watchers) watcher.lost?.(group, hasTracked);
+        },
       });
       this.#links.set(group, link);
     }
@@ -63,7 +70,7 @@ export class GroupLinks {
     if (this.#links.size > 0) for (const link of this.#links.values()) link.flush();
   }
 
-  #tick(): void {
+  tick(): void {
     for (const [group, link] of this.#links) {
       const now = this.#host.now();
       link.tick(now);

@@ -1,17 +1,32 @@
-import { asNodeId, type LogIndex, maxIndex, type NodeId, type Term } from '../../../base/ids.ts';
-import { DEFERRED, type Deferred } from '../../../commands/local.ts';
+import {
+  asNodeId,
+  type LogIndex,
+  maxIndex,
+  NO_INDEX,
+  NO_NODE,
+  type NodeId,
+  type Term,
+} from '../../../base/ids.ts';
 import { slotEntryArgs } from '../../../commands/slots/slot-entry.ts';
 import { EntryHeader } from '../../../replica/entry-header.ts';
+import { FRAME_PROXY_CLOCK, type Frame } from '../../../replica/links/frame.ts';
 import { FIRST_FOREIGN_NODE } from '../../../replica/outcomes/outcomes.ts';
 import type { Replica } from '../../../replica/replica.ts';
-import { ErrorReply, type Reply } from '../../../resp/reply.ts';
+import { ErrorReply } from '../../../resp/reply.ts';
 import { LEADER_CHANGED } from '../../../server/node/own-proposal.ts';
 import type { ProxyServer } from '../../../server/proxy/server.ts';
 import type { Session } from '../../../server/session/session.ts';
 import type { GroupsHost } from '../host.ts';
 import type { ChangeSender } from '../keyspace/change-sender.ts';
 import type { SlotStore } from '../slot-store.ts';
-import { FRAME_OUTCOME, FRAME_READY, FRAME_SETTLED } from './frames.ts';
+import {
+  FRAME_IDLE,
+  FRAME_OUTCOME,
+  FRAME_READY,
+  FRAME_SETTLED,
+  FRAME_WATCH,
+  IDLE_INTERVAL,
+} from './frames.ts';
 
 const BAD_ORIGIN = new ErrorReply('ERR invalid origin of a proxy link');
 /** Election timeouts of silence after which the other node is taken for dead. */
@@ -19,19 +34,32 @@ const SILENT_ELECTIONS = 3;
 /** Milliseconds for which a closed link is remembered: its commands may still end. */
 const KEPT_AFTER_CLOSE = 60_000;
 
-interface Inbound {
+/** The replies that are kept for a dead node or gateway go after one to two times so many milliseconds. */
+const OUTCOME_LIFETIME = 300_000;
+
+export interface LinkRequest {
+  readonly origin: string;
+  readonly incarnation: string;
+  /** False if the caller has no unanswered write. Its link then opens even while the log takes no fence. */
+  readonly isInDoubt?: boolean;
+  /** Whether this node still answers for the group that the link has asked for. */
+  readonly isAllowed: () => boolean;
+  /** Gets the frames that only gateways send. */
+  readonly receive?: (frame: Frame) => void;
+}
+
+interface Inbound extends Pick<LinkRequest, 'isAllowed'> {
   readonly link: ProxyServer;
   readonly term: Term;
   /** The entry that follows all commands of its earlier connections. */
-  readonly fence: LogIndex;
-  /** Whether this node still answers for the group that the link has asked for. */
-  readonly isAllowed: () => boolean;
+  fence: LogIndex;
+  readonly incarnation: number;
   heardAt: number;
   /** The other node has been sent the replies of all entries up to here. */
   settled: LogIndex;
 }
 
-/** On a leader: the links over which nodes of any group proxy commands for this group's slots. */
+/** On a leader: the links over which gateways and nodes of any group proxy commands to this group. */
 export class InboundLinks {
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
@@ -39,8 +67,11 @@ export class InboundLinks {
   readonly #links: Map<NodeId, Inbound> = new Map();
   /** Those that have not been told the outcomes yet. */
   readonly #opening: Set<Inbound> = new Set();
+  /** When outcomes last expired, and what was applied then. */
+  #period: { since: number; applied: LogIndex };
 
   constructor(host: GroupsHost, store: SlotStore, changes: ChangeSender) {
+    this.#period = { since: host.now(), applied: NO_INDEX };
     this.#changes = changes;
     this.#host = host;
     this.#store = store;
@@ -52,40 +83,35 @@ export class InboundLinks {
     host.events.closing.add(() => this.#closeAll());
   }
 
-  /** RAFT.SLOTS PROXY: turns the connection into a link, which replaces the origin's earlier one. */
-  accept(
-    session: Session,
-    nodeText: string,
-    incarnationText: string,
-    isAllowed: () => boolean,
-  ): Reply | Deferred {
-    const header = new EntryHeader();
-    header.node = asNodeId(Number(nodeText));
-    header.incarnation = Number(incarnationText);
-    const { node, incarnation } = header;
+  /** Turns the connection into a link, which replaces the origin's earlier one. */
+  accept(session: Session, request: LinkRequest): ProxyServer | ErrorReply {
+    const [node, incarnation] = [asNodeId(Number(request.origin)), Number(request.incarnation)];
     const connection = this.#host.clients.get(session.id);
     const isValid =
       node >>> 0 === node && node >= FIRST_FOREIGN_NODE && incarnation >>> 0 === incarnation;
     if (!isValid || connection === undefined || session.pending > 0) return BAD_ORIGIN;
     const { leader } = this.#store;
-    if (leader === null || leader.space.isStuck) return LEADER_CHANGED;
+    if (leader === null || (leader.space.isStuck && request.isInDoubt !== false))
+      return LEADER_CHANGED;
     session.replies.out.raw(Buffer.from('+OK\r\n', 'latin1'));
     connection.flush(session);
     this.#host.clients.remove(connection);
     const link = this.#host.proxyLinks.open(connection.socket, node);
-    link.onOtherFrame = (frame) => this.#changes.receive(link, frame);
-    const fence = leader.appender.own(
-      slotEntryArgs({ operation: { kind: 'fence' }, keys: Buffer.alloc(0) }),
-      header,
-    );
+    const fence = leader.space.isStuck ? leader.applied : appendFence(leader, node, incarnation);
     leader.turns.request();
     const inbound = {
       link,
       term: leader.raft.term,
+      incarnation,
       fence,
-      isAllowed,
+      isAllowed: request.isAllowed,
       heardAt: this.#host.now(),
       settled: fence,
+    };
+    link.onOtherFrame = (frame) => {
+      if (frame.type === FRAME_IDLE) this.#beginIdle(inbound);
+      else if (frame.type === FRAME_WATCH) this.#changes.receive(link, frame);
+      else request.receive?.(frame);
     };
     this.#links.set(node, inbound);
     this.#opening.add(inbound);
@@ -99,7 +125,25 @@ export class InboundLinks {
       drained: () => link.drained(),
       closed: () => link.closed(),
     });
-    return DEFERRED;
+    return link;
+  }
+
+  /** The answer carries all that an active link is told at each tick. */
+  #beginIdle(inbound: Inbound): void {
+    const { link } = inbound;
+    link.isIdle = true;
+    link.writer.head(FRAME_PROXY_CLOCK, [Math.floor(this.#host.now())], 0);
+    link.writer.head(FRAME_IDLE, [], 0);
+    this.#settle(inbound);
+  }
+
+  #settle(inbound: Inbound): void {
+    const { link } = inbound;
+    // That asks each of the link's clients, of which thousands may be idle.
+    if (inbound.settled < this.#host.sessions.applied)
+      inbound.settled = maxIndex(inbound.settled, link.answeredUpTo);
+    link.writer.head(FRAME_SETTLED, [inbound.settled], 0);
+    link.flush();
   }
 
   /** Commands that were blocked over an earlier connection must have ended first. */
@@ -118,24 +162,41 @@ export class InboundLinks {
     link.flush();
   }
 
-  #tick({ settings, applied }: Replica): void {
+  #tick(replica: Replica): void {
     const now = this.#host.now();
+    this.#expireOutcomes(replica, now);
+    const timeout = SILENT_ELECTIONS * replica.settings.raftElectionTimeout;
     for (const [node, inbound] of this.#links) {
       const { link, heardAt } = inbound;
       if (link.isClosed) {
         if (now - heardAt < KEPT_AFTER_CLOSE) continue;
         this.#links.delete(node);
         this.#host.proxyLinks.forget(node);
-      } else if (now - heardAt > SILENT_ELECTIONS * settings.raftElectionTimeout) link.close();
+      } else if (now - heardAt > timeout + (link.isIdle ? 2 * IDLE_INTERVAL : 0)) link.close();
       else if (!inbound.isAllowed()) link.close();
       else if (!this.#opening.has(inbound)) {
-        // That asks each of the link's clients, of which thousands may be idle.
-        if (inbound.settled < applied)
-          inbound.settled = maxIndex(inbound.settled, link.answeredUpTo);
-        link.writer.head(FRAME_SETTLED, [inbound.settled], 0);
-        link.flush();
+        this.#keepHistory(replica, inbound);
+        if (!link.isIdle) this.#settle(inbound);
       }
     }
+  }
+
+  /** A link that writes nothing for long would lose its history of outcomes, as a dead one does. */
+  #keepHistory({ applied, outcomes, space }: Replica, inbound: Inbound): void {
+    const { from } = inbound.link;
+    if (applied < inbound.fence || !outcomes.isAtRisk(from, applied) || space.isStuck) return;
+    const { leader } = this.#store;
+    if (leader === null) return;
+    inbound.fence = appendFence(leader, from, inbound.incarnation);
+    leader.turns.request();
+  }
+
+  /** On every member. Time without a leader does not count, since no origin can ask for its replies then. */
+  #expireOutcomes({ applied, leader, outcomes }: Replica, now: number): void {
+    if (leader === NO_NODE) this.#period.since = now;
+    if (now - this.#period.since < OUTCOME_LIFETIME) return;
+    outcomes.expire(this.#period.applied);
+    this.#period = { since: now, applied };
   }
 
   #closeAll(): void {
@@ -144,4 +205,12 @@ export class InboundLinks {
       link.close();
     }
   }
+}
+
+function appendFence(leader: Replica, node: NodeId, incarnation: number): LogIndex {
+  const header = new EntryHeader();
+  header.node = node;
+  header.incarnation = incarnation;
+  const args = slotEntryArgs({ operation: { kind: 'fence' }, keys: Buffer.alloc(0) });
+  return leader.appender.own(args, header);
 }

@@ -17,7 +17,7 @@ import { NO_SLOT, SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
 import type { GroupsHost } from '../host.ts';
 import { policyOf } from '../keyspace/merging.ts';
-import type { SlotStore } from '../slot-store.ts';
+import type { Routes } from '../slot-store.ts';
 import type { GroupLinks } from './group-links.ts';
 import type { RouteHints } from './route-hints.ts';
 
@@ -30,9 +30,9 @@ type AnyCommand = PendingReply['command'];
 type Host = Pick<GroupsHost, 'node' | 'table' | 'settings' | 'proxy' | 'now'>;
 
 interface Parts {
-  readonly store: SlotStore;
+  readonly store: Routes;
   readonly links: GroupLinks;
-  readonly hints: RouteHints;
+  readonly hints: Pick<RouteHints, 'refresh'>;
   readonly locks: {
     concerns(replica: Replica, command: AnyCommand): boolean;
     mayUseAnySlot(replica: Replica, command: AnyCommand, args: Args, slot: number): boolean;
@@ -50,7 +50,7 @@ interface Parts {
 /** Decides which proxied commands follow the slot map, and where they go by it. */
 export class ForwardingPolicy implements SlotRouting {
   readonly #host: Host;
-  readonly #store: SlotStore;
+  readonly #store: Routes;
   readonly #parts: Parts;
 
   constructor(host: Host, parts: Parts) {

@@ -43,8 +43,8 @@ class Rig extends CallerRig {
     const host = { world, settings, proxy, own, now: () => this.now, touch: () => {} };
     const calls = {
       addresses: () => this.hosts.map((name) => ({ host: name, port: 1 })),
-      linkName: (group) => group,
-      introductions: { checkFor: () => this.check },
+      linkCommand: (group, origin) => ['RAFT.SLOTS', 'PROXY', group, ...origin],
+      introduction: () => this.check,
     };
     this.link = new GroupLink(host, calls, 'g', {
       isOwnGroup: () => this.isOwnGroup,

@@ -1,9 +1,11 @@
 import t from 'tap';
-import { DEFERRED } from '../../../../src/commands/local.ts';
 import {
+  FRAME_IDLE,
   FRAME_OUTCOME,
   FRAME_READY,
   FRAME_SETTLED,
+  FRAME_WATCH,
+  IDLE_INTERVAL,
 } from '../../../../src/features/sharding/proxy/frames.ts';
 import { InboundLinks } from '../../../../src/features/sharding/proxy/inbound-links.ts';
 import { FIRST_FOREIGN_NODE } from '../../../../src/replica/outcomes/outcomes.ts';
@@ -75,8 +77,10 @@ class Leader {
   reader;
   isAllowed = true;
   now = 0;
+  isAtRisk = false;
+  readonly sessions = { applied: FENCE };
 
-  accept(node = `${ORIGIN}`, incarnation = `${INCARNATION}`) {
+  accept(node = `${ORIGIN}`, incarnation = `${INCARNATION}`, isInDoubt = undefined) {
     const event = (name) => [name, { add: (listener) => (this.listeners[name] = listener) }];
     const host = {
       events: Object.fromEntries(
@@ -86,10 +90,12 @@ class Leader {
       proxyLinks: { open: () => this.link, forget: (id) => this.calls.push(`forget ${id}`) },
       world: { meter: { begin: () => 0, end: (kind) => this.calls.push(`meter ${kind}`) } },
       now: () => this.now,
+      sessions: this.sessions,
     };
-    const changes = { receive: (_link, frame) => this.calls.push(`change ${frame}`) };
+    const changes = { receive: (_link, frame) => this.calls.push(`change ${frame.type}`) };
     const links = new InboundLinks(host, this.store, changes);
-    return links.accept(this.session, node, incarnation, () => this.isAllowed);
+    const isAllowed = () => this.isAllowed;
+    return links.accept(this.session, { origin: node, incarnation, isInDoubt, isAllowed });
   }
 
   /** Returns the frames that a turn sends, once so much is applied and these commands are blocked. */
@@ -102,7 +108,19 @@ class Leader {
   /** The same for a tick at this time. */
   tick(now: number, applied = FENCE): unknown[] {
     this.now = now;
-    this.listeners['memberTick']({ applied, settings: { raftElectionTimeout: ELECTION_TIMEOUT } });
+    this.sessions.applied = applied;
+    const outcomes = {
+      isAtRisk: () => this.isAtRisk,
+      expire: (index) => this.calls.push(`expire ${index}`),
+    };
+    const settings = { raftElectionTimeout: ELECTION_TIMEOUT };
+    this.listeners['memberTick']({
+      applied,
+      settings,
+      outcomes,
+      leader: 1,
+      space: this.store.leader.space,
+    });
     return this.link.sent.splice(0);
   }
 }
@@ -118,14 +136,14 @@ t.test(
   'a link takes over its connection, and gets a fence in the name of its origin',
   async (t) => {
     const leader = new Leader();
-    t.equal(leader.accept(), DEFERRED);
+    t.equal(leader.accept(), leader.link);
     const fence = `fence ${ORIGIN} ${INCARNATION}`;
     t.same(leader.calls.splice(0), ['+OK\r\n', 'flush', 'forget client', fence, 'turn']);
     leader.reader.data('commands');
-    leader.link.onOtherFrame('of a key');
+    leader.link.onOtherFrame({ type: FRAME_WATCH });
     t.same(
       [leader.link.received, leader.calls],
-      [['commands'], ['meter replication', 'change of a key']],
+      [['commands'], ['meter replication', `change ${FRAME_WATCH}`]],
     );
   },
 );
@@ -215,4 +233,49 @@ t.test('a closed link is forgotten after a minute', async (t) => {
     return leader.calls.splice(0);
   };
   t.same([59_999, 60_000, 60_001].map(callsAt), [[], [`forget ${ORIGIN}`], []]);
+});
+
+t.test('an idle link is told nothing at a tick, and may be silent for longer', async (t) => {
+  const leader = accepted();
+  leader.turn(FENCE);
+  leader.link.onOtherFrame({ type: FRAME_IDLE });
+  t.same(leader.link.sent.splice(0).slice(1), [[FRAME_IDLE], [FRAME_SETTLED, FENCE]]);
+  const limit = 3 * ELECTION_TIMEOUT + 2 * IDLE_INTERVAL;
+  t.same([leader.tick(limit), leader.link.isClosed], [[], false]);
+  leader.tick(limit + 1);
+  t.ok(leader.link.isClosed);
+});
+
+t.test(
+  'on a full disk, only a link without unanswered writes opens, and it gets no fence',
+  async (t) => {
+    for (const isInDoubt of [true, false]) {
+      const leader = new Leader();
+      Object.assign(leader.store.leader, { space: { isStuck: true }, applied: FENCE });
+      t.equal(leader.accept(undefined, undefined, isInDoubt) === leader.link, !isInDoubt);
+      t.notMatch(leader.calls.join(), 'fence');
+    }
+  },
+);
+
+t.test('a link whose history of outcomes may be dropped gets another fence', async (t) => {
+  const leader = accepted();
+  leader.turn(FENCE);
+  leader.isAtRisk = true;
+  leader.tick(0);
+  t.same(leader.calls, [`fence ${ORIGIN} ${INCARNATION}`, 'turn']);
+});
+
+t.test('outcomes expire once they have lasted a whole period', async (t) => {
+  const leader = accepted();
+  for (const [now, applied] of [
+    [299_999, 20],
+    [300_000, 30],
+    [600_000, 40],
+  ])
+    leader.tick(now, applied);
+  t.same(
+    leader.calls.filter((call) => call.startsWith('expire')),
+    ['expire 0', 'expire 30'],
+  );
 });
