@@ -1,8 +1,9 @@
 import type { Core, Feature } from '../server/feature.ts';
+import { gateway, linkedGateways } from './gateway/feature.ts';
 import { http } from './http/feature.ts';
 import { ldap } from './ldap/feature.ts';
 import { replication } from './replication/feature.ts';
-import { search } from './search/feature.ts';
+import { search, searchAtGateway } from './search/feature.ts';
 import { sentinel } from './sentinel/feature.ts';
 import { sharding } from './sharding/feature.ts';
 
@@ -11,11 +12,13 @@ import { sharding } from './sharding/feature.ts';
  * list: search runs some commands on the client's node, which sharding would send to other groups.
  */
 export function allFeatures(core: Core): Feature[] {
+  if (core.node.mirror !== null) return [searchAtGateway(core), gateway(core)];
   const { groups, ...slots } = sharding(core);
   return [
     replication(core, groups),
     search(core, groups),
     slots,
+    linkedGateways(core, groups),
     sentinel(core),
     ldap(core),
     http(core, groups),

@@ -14,22 +14,15 @@ import { Lifetimes } from './lifetimes.ts';
 
 /** Builds this node's search indexes, holds searches until theirs is built, and keeps cursors. */
 export function search(core: Core, groups: Groups): Feature {
-  const { own, settings } = core;
+  const { settings } = core;
   const cursors = new Cursors(core);
   new Lifetimes({ ...core, groups, events: core.earlyEvents });
   const indexer = new Indexer(core);
-  const driven: Route = {
-    kind: 'delegate',
-    run: (session, { args }) => drive({ own, cursors }, session, args),
-  };
+  const routeDriven = drivenRoutes(core, cursors);
   const interceptor: Interceptor = {
-    route({ keyspace }, session, { command, args }) {
-      if (command.group !== 'search' || session.transport.kind !== 'socket') return null;
-      // A quarantined group refuses its clients. It would not refuse the commands that it ran for one.
-      if (groups.quarantine.refusal !== null || !isDriven(command, args, keyspace.level))
-        return null;
-      return session.pending > 0 ? EARLIER_COMMANDS : driven;
-    },
+    // A quarantined group refuses its clients. It would not refuse the commands that it ran for one.
+    route: (_replica, session, task) =>
+      groups.quarantine.refusal === null ? routeDriven(session, task) : null,
     admit: (replica, session, { command }, request) =>
       command.kind !== 'local' && checksRights(command)
         ? indexer.admit(replica, { command, request }, lastWait(session))
@@ -47,4 +40,26 @@ export function search(core: Core, groups: Groups): Feature {
     search_warnings_and_errors: searchErrors,
   };
   return { interceptor, info, services: { cursors, indexMemory: indexesOf } };
+}
+
+/** A gateway has no indexes, but keeps the cursors of its clients as their node would. */
+export function searchAtGateway(core: Core): Feature {
+  const cursors = new Cursors(core);
+  return { interceptor: { routeAtGateway: drivenRoutes(core, cursors) }, services: { cursors } };
+}
+
+/** Routes the commands that the client's own server runs step by step (`driver.ts`). */
+function drivenRoutes(
+  { own, node }: Core,
+  cursors: Cursors,
+): Required<Interceptor>['routeAtGateway'] {
+  const driven: Route = {
+    kind: 'delegate',
+    run: (session, { args }) => drive({ own, cursors }, session, args),
+  };
+  return (session, { command, args }) => {
+    if (command.group !== 'search' || session.transport.kind !== 'socket') return null;
+    if (!isDriven(command, args, node.level)) return null;
+    return session.pending > 0 ? EARLIER_COMMANDS : driven;
+  };
 }

@@ -1,0 +1,178 @@
+import type { Command, LocalCommand, LocalContext } from '../../../commands/command.ts';
+import { arityError, type CommandTable } from '../../../commands/command-table.ts';
+import { DEFERRED, Deferred, type LocalSession, Postponed } from '../../../commands/local.ts';
+import type { Renames } from '../../../commands/policy/renames.ts';
+import { isOwnOfGateway } from '../../../config/gateway/parameters.ts';
+import type { Args } from '../../../resp/args.ts';
+import { ErrorReply, isError, MapReply, NO_REPLY, OK, type Reply } from '../../../resp/reply.ts';
+import { listIn, textIn } from '../../../resp/reply-parts.ts';
+import type { Core } from '../../../server/feature.ts';
+import { LocalServices, ServerContext } from '../../../server/local/context.ts';
+import type { Waits } from '../../../server/local/view.ts';
+import type { CommandContext, PortHandler } from '../../../server/session/port.ts';
+import type { Session } from '../../../server/session/session.ts';
+import { LeaderEffects } from '../../../server/standalone/leader-effects.ts';
+import {
+  isFailure,
+  merged,
+  namesOwnClient,
+  OF_GATEWAYS,
+} from '../../../server/standalone/spread-commands.ts';
+import { StandaloneView } from '../../../server/standalone/view.ts';
+import type { Done } from '../../sharding/host.ts';
+import { isRelayed } from '../protocol.ts';
+import type { GatewayInfo } from './info.ts';
+import type { Relay } from './relay.ts';
+
+/** These need a node's log, files or links. */
+const OF_NODES =
+  /^(raft|failover$|migrate$|replicaof$|slaveof$|p?sync$|replconf$|acl\|(load|save)$)/;
+/** These run on the gateway as well as in the cluster. */
+const ALSO_HERE: ReadonlySet<string> = new Set([
+  ...OF_GATEWAYS,
+  'config|resetstat',
+  'slowlog|reset',
+  'commandlog|reset',
+]);
+const SUBSCRIBES = /^[ps]?(un)?subscribe$/;
+const NOT_ASKED = new ErrorReply('ERR a gateway does not run that command for a node');
+
+interface Parts {
+  readonly relay: Relay;
+  readonly info: GatewayInfo;
+  readonly waits: Waits;
+  /** Calls back once the leaders know what this gateway's clients have subscribed to. */
+  confirmSubscriptions(done: () => void): void;
+}
+
+/** A gateway's port. It is like the standalone port, and has a leader run what concerns the cluster. */
+export class GatewayPort implements PortHandler {
+  readonly role = 'client';
+  readonly isStandalone = true;
+  readonly answersStrangers = false;
+  readonly table: CommandTable;
+  readonly #host: Core;
+  readonly #parts: Parts;
+  readonly #effects: LeaderEffects;
+  readonly #services: LocalServices;
+  /** After CLIENT CAPA balsa, CONFIG concerns the gateway itself, as it then concerns only one node. */
+  readonly #operators: WeakSet<LocalSession> = new WeakSet();
+  /** Stands for the clients of other servers. */
+  #absent: Session | null = null;
+
+  constructor(host: Core, parts: Parts) {
+    this.#host = host;
+    this.#parts = parts;
+    this.table = host.table;
+    this.#effects = new LeaderEffects(host, host.standalone.nodes);
+    const configSet = {
+      run: (pairs: Parameters<Core['config']['set']>[0]) =>
+        host.config.set(pairs, { initialized: true }),
+    };
+    const view = new StandaloneView(host, configSet, this.#effects, parts.waits);
+    this.#services = new LocalServices(host, host.table, view, (command, context, args) =>
+      this.#run(command, context, args),
+    );
+  }
+
+  get renames(): Renames | null {
+    const { renames } = this.#host.config;
+    return renames.isEmpty ? null : renames;
+  }
+
+  refusal({ name, kind }: Command): ErrorReply | null {
+    if (kind !== 'local' || !OF_NODES.test(name)) return null;
+    return new ErrorReply(`ERR this is a gateway, which cannot run '${name}'. Send it to a node`);
+  }
+
+  #run(command: LocalCommand, context: LocalContext, args: Args): Reply | Deferred {
+    const { name } = command;
+    const session = context.session as Session;
+    if (SUBSCRIBES.test(name)) return this.#subscribe(command, context, args);
+    if (name === 'client|capa') return this.#noteCapabilities(session, args);
+    if (name === 'reset') this.#operators.delete(session);
+    if (!isRelayed(name)) return command.run(context, args);
+    const runHere = (given: Args): Reply | Deferred =>
+      this.#effects.around(command, given, () => command.run(context, given));
+    const isOwn =
+      session === this.#absent ||
+      (name.startsWith('config|') && this.#operators.has(session)) ||
+      (OF_GATEWAYS.has(name) && namesOwnClient(this.#host, command, args));
+    if (isOwn) return runHere(args);
+    const kept = args.copy();
+    const { relay, info } = this.#parts;
+    if (name === 'info')
+      return new Postponed((done) => info.run(session, command, kept.strings(), done));
+    return new Postponed((done) =>
+      relay.forClient(session, command, kept.strings(), (reply) => {
+        if (name === 'config|get') done(this.#withOwnParameters(session, reply));
+        else if (!ALSO_HERE.has(name) || isFailure(reply)) done(reply);
+        else whenDone(runHere(kept), (own) => done(merged(name, [own, reply])));
+      }),
+    );
+  }
+
+  /** The confirmations stay behind a placeholder until no message can be missed any more. */
+  #subscribe(command: LocalCommand, context: LocalContext, args: Args): Reply | Deferred {
+    const release = context.deferAlone();
+    const reply = command.run(context, args);
+    this.#parts.confirmSubscriptions(() => release(reply instanceof Deferred ? NO_REPLY : reply));
+    return DEFERRED;
+  }
+
+  #noteCapabilities(session: Session, args: Args): Reply {
+    if (!args.strings().some((word) => word.toLowerCase() === 'balsa')) return OK;
+    this.#operators.add(session);
+    session.updateMode({ wantsErrors: true });
+    return OK;
+  }
+
+  /** The leader's port, addresses and files would mislead a client of this gateway. */
+  #withOwnParameters(session: Session, reply: Reply): Reply {
+    if (isError(reply)) return reply;
+    // In RESP2 the names and values come in turns.
+    const words = (reply instanceof MapReply ? reply.pairs.flat() : listIn(reply)).map(textIn);
+    const pairs: (readonly [string, string])[] = [];
+    for (let i = 0; i < words.length; i += 2) {
+      const [name = '', value = ''] = words.slice(i, i + 2);
+      const own = isOwnOfGateway(name) ? this.#services.node.configGet(session, [name]) : [];
+      pairs.push(own[0] ?? [name, value]);
+    }
+    return new MapReply(pairs);
+  }
+
+  /** Runs a command about clients that a client of another server has sent. */
+  answer(args: Args, done: Done): void {
+    const command = this.table.resolve(args);
+    if (isError(command) || !OF_GATEWAYS.has(command.name)) {
+      done(NOT_ASKED);
+      return;
+    }
+    this.#absent ??= this.#host.own.borrow().session;
+    whenDone(
+      arityError(command, args) ?? this.#services.runQueued(this.#absent, { command, args }),
+      done,
+    );
+  }
+
+  isPublic(): boolean {
+    return false;
+  }
+
+  localContext(session: Session): CommandContext {
+    return new ServerContext(this.#services, session, false);
+  }
+
+  subscribersElsewhere(): null {
+    return null;
+  }
+
+  unsubscribe(session: Session): void {
+    this.#host.pubsub.subscriptions.forget(session);
+  }
+}
+
+function whenDone(reply: Reply | Deferred, done: Done): void {
+  if (reply instanceof Postponed) reply.start(done);
+  else done(reply as Reply);
+}
