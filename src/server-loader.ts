@@ -92,12 +92,12 @@ function afterPeriods(count: number, state: 'idle' | 'busy', callback: () => voi
 const program = script.runInThisContext() as Program;
 // A rejection ends the thread with an error.
 void program(createRequire(url), { url: url.href }).then(({ hooks }) => {
-  hooks.ready = (): void => {
+  hooks.ready = (maySave): void => {
     useFlags('server');
     afterPeriods(COLD_PERIODS, 'busy', () => {
       serverFlags = WARM_FLAGS;
       useFlags('server');
     });
-    if (script.cachedDataRejected !== false) saveSoon(hooks.warmUp);
+    if (maySave && script.cachedDataRejected !== false) saveSoon(hooks.warmUp);
   };
 });

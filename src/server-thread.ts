@@ -194,7 +194,7 @@ function followOwner(server: Server): void {
 }
 
 function callHooks(server: Server): void {
-  server.events.ready.add(() => hooks.ready());
+  server.events.ready.add(() => hooks.ready(server.node.mirror === null));
   server.events.ready.add(() => {
     const { table, statistics, world, settings, node } = server;
     const requests = (): number => {

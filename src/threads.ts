@@ -49,7 +49,8 @@ export interface ServerStart {
 
 /** Between the server's thread and `server-loader.ts`, which sets the first. */
 export interface LoaderHooks {
-  ready: () => void;
+  /** A gateway saves no compiled code: it writes no file, and would need a node's memory for that. */
+  ready: (maySave: boolean) => void;
   /** Called before V8's code is saved. */
   readonly warmUp: () => void;
 }

@@ -41,12 +41,13 @@ export class Housekeeper {
   }
 
   #pollIdleness(): boolean {
-    const { clients, statistics, node } = this.#server;
-    if (node.replica === null) return false;
+    const { clients, statistics, node, services } = this.#server;
     // The count includes the commands that other nodes have proxied.
-    if (statistics.commands !== this.#commands || clients.engaged().next().done !== true)
-      node.replica.idleness.stayAwake();
+    const hasWork =
+      statistics.commands !== this.#commands || clients.engaged().next().done !== true;
     this.#commands = statistics.commands;
+    if (node.replica === null) return !hasWork && services.gateway?.isIdle === true;
+    if (hasWork) node.replica.idleness.stayAwake();
     return node.replica.pollIdleness();
   }
 }

@@ -96,3 +96,14 @@ export class Garbage {
     return { heap: statistics.used_heap_size, external: statistics.external_memory };
   }
 }
+
+/** Only the inspector's collection shrinks the heap at once. Its session opens no port. */
+export async function releaseMemory(): Promise<void> {
+  try {
+    const session = new (await import('node:inspector')).Session();
+    session.connect();
+    session.post('HeapProfiler.collectGarbage', () => setImmediate(() => session.disconnect()));
+  } catch {
+    // A runtime without an inspector keeps the memory until it collects by itself.
+  }
+}

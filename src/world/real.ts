@@ -2,7 +2,7 @@ import { randomFillSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { BackgroundBudget } from './background/budget.ts';
 import { DiskSpace } from './disk-space.ts';
-import { Garbage } from './garbage.ts';
+import { Garbage, releaseMemory } from './garbage.ts';
 import { LogOutput } from './log-output.ts';
 import { RealThreadProbe } from './long-turns/thread-probe.ts';
 import { TurnMeter } from './long-turns/turn-meter.ts';
@@ -117,6 +117,10 @@ class RealProcess implements ProcessFacts {
     const space = this.#diskSpaces.get(path) ?? new DiskSpace();
     this.#diskSpaces.set(path, space);
     return space.of(path);
+  }
+
+  releaseMemory(): void {
+    void releaseMemory();
   }
 
   collectGarbage(): void {

@@ -224,6 +224,8 @@ export interface ProcessFacts {
   resident(): number;
   /** Starts to collect garbage, in steps; at the end {@link MemoryUse.collections} increases. */
   collectGarbage(): void;
+  /** Collects all garbage and returns the free memory to the system. That stops a small heap for 50 ms. */
+  releaseMemory(): void;
   /** Called now and then, to show that this thread does not stand still. */
   beat(): void;
   /** Maximum number of open files and sockets; infinite if unknown. */

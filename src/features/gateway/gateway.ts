@@ -26,6 +26,7 @@ import { Suggestions } from '../sharding/placement/suggestions.ts';
 import { ForwardingPolicy } from '../sharding/proxy/policy.ts';
 import { ClusterMap } from './cluster-map.ts';
 import { Discovery } from './discovery.ts';
+import { releaseMemoryWhenIdle } from './idle-memory.ts';
 import { Leaders } from './leaders.ts';
 import { GatewayInfo } from './local/info.ts';
 import { GatewayPort } from './local/port.ts';
@@ -91,6 +92,7 @@ export class Gateway implements GatewayService {
     this.#relay = new Relay(sessions, map);
     this.port = this.#makePort();
     links.watchers.push({ frame: (group, frame) => this.#answer(group, frame) });
+    releaseMemoryWhenIdle(host, this);
     // No turn of a replica ends here, at which a node sends the invalidations that had to wait.
     host.events.pulse.add(() => host.pubsub.tracking.turnEnded());
   }
@@ -175,6 +177,10 @@ export class Gateway implements GatewayService {
     if (view === null) return NO_SLOT;
     const slot = slotOfCommand(this.#host.table, command, args, view, db);
     return this.#coordinator.slotFor(session, command, args, slot);
+  }
+
+  get isIdle(): boolean {
+    return this.#map.groups.every((group) => this.#leaders.links.linkTo(group).isIdle);
   }
 
   links(): ReturnType<GatewayService['links']> {

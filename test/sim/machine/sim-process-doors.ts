@@ -164,6 +164,8 @@ class SimProcessFacts implements ProcessFacts {
     return 2 * USED;
   }
 
+  releaseMemory(): void {}
+
   collectGarbage(): void {}
 
   beat(): void {}

@@ -129,6 +129,10 @@ export class GroupLink extends Link {
     return this.#events.isOwnGroup();
   }
 
+  get isIdle(): boolean {
+    return this.#watch.isIdle;
+  }
+
   protected isOpenFor(): boolean {
     return this.isReady;
   }

@@ -24,6 +24,10 @@ export class SilenceWatch {
     this.#settings = settings;
   }
 
+  get isIdle(): boolean {
+    return this.#idleUntil !== null;
+  }
+
   heard(now: number): void {
     this.#heardAt = now;
   }

@@ -12,6 +12,8 @@ export interface GatewayService {
   readonly port: PortHandler;
   /** Returns the slot of the command's keys, `SEVERAL_SLOTS`, or `NO_SLOT` if the cluster is not sharded. */
   slotOf(session: Session, command: DataCommand, args: Args, db: number): number;
+  /** All its links are idle, so it has no deadline that needs every tick. */
+  readonly isIdle: boolean;
   /** Its links to the leaders. A link that is down has the reason as `failure`. */
   links(): readonly { readonly group: string; readonly failure: string | null }[];
 }
