@@ -324,7 +324,7 @@ const settingOf: ReadonlyMap<string, string> = new Map(
 );
 
 const RESTATABLE =
-  /^(standalone$|(http-)?port$|bind$|cluster-(announce-|databases$)|tls-|raft\.|ldap\.)/;
+  /^(standalone$|gateway$|(http-)?port$|bind$|cluster-(announce-|databases$)|tls-|raft\.|ldap\.)/;
 
 /** Why these settings cannot hold together; null if they can. */
 export function conflictIn(settings: Settings): string | null {

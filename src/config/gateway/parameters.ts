@@ -4,11 +4,16 @@ import { PARAMETERS_BY_SETTING } from '../parameters.ts';
 
 /** These describe the gateway's own process, whatever the nodes have. */
 const OWN =
-  /^(gateway|port|bind|tcp-.*|tls-.*|unixsocket.*|http-.*|maxclients|maxmemory-clients|requirepass|master(user|auth)|log(file|level)|pidfile|daemonize|supervised|syslog-.*|shutdown-timeout|dir|availability-zone|raft\.tls-enabled)$/;
+  /^(gateway|port|bind|tcp-backlog|tls-.*|unixsocket.*|http-.*|requirepass|master(user|auth)|logfile|pidfile|daemonize|supervised|syslog-.*|dir|availability-zone|raft\.tls-enabled)$/;
 
 /** A gateway has the cluster's values of these, unless it was started with its own. */
 export const FROM_CLUSTER: readonly string[] = [
+  'maxclients',
+  'maxmemory-clients',
   'timeout',
+  'tcp-keepalive',
+  'shutdown-timeout',
+  'loglevel',
   'proto-max-bulk-len',
   'client-query-buffer-limit',
   'client-output-buffer-limit',
@@ -24,6 +29,7 @@ export const FROM_CLUSTER: readonly string[] = [
   'latency-tracking',
   'latency-tracking-info-percentiles',
   'acllog-max-len',
+  'enable-debug-command',
   'search-cursor-max-idle',
   'search-index-cursor-limit',
   'raft.election-timeout',

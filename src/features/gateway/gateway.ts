@@ -125,6 +125,7 @@ export class Gateway implements GatewayService {
       relay,
       info: new GatewayInfo(host, { map, relay, isLinked: (group) => leaders.isLinked(group) }),
       waits: new RelayedWaits(host, { relay, applied, copies: () => leaders.copies }),
+      memoryRefusal: () => leaders.memoryRefusal,
       confirmSubscriptions: (done) => {
         subscribers.flush();
         changes.confirm(done);

@@ -3,7 +3,7 @@ import type { Words } from '../../client/connection.ts';
 import type { HostPort } from '../../commands/local.ts';
 import type { Frame } from '../../replica/links/frame.ts';
 import { readNumbers } from '../../replica/links/packed-numbers.ts';
-import { isError } from '../../resp/reply.ts';
+import { ErrorReply, isError } from '../../resp/reply.ts';
 import type { Core } from '../../server/feature.ts';
 import { shortId } from '../../status/problems.ts';
 import { wordsIn } from '../sharding/keyspace/change-sender.ts';
@@ -96,6 +96,13 @@ export class Leaders implements LinkTargets, LinkWatcher {
   /** Every committed write is on so many nodes besides its leader, in whichever group. */
   get copies(): number {
     return Math.min(...this.#parts.map.groups.map((group) => this.#states.get(group)?.copies ?? 0));
+  }
+
+  get memoryRefusal(): ErrorReply | null {
+    const { map } = this.#parts;
+    const text = this.#states.get(map.home)?.memoryRefusal;
+    const isFull = (group: string): boolean => Boolean(this.#states.get(group)?.memoryRefusal);
+    return text && map.groups.every(isFull) ? new ErrorReply(text) : null;
   }
 
   /** Opens the links that are missing, and keeps the home informed. */

@@ -1,6 +1,7 @@
 import { type FeatureLevel, NEWEST_LEVEL } from '../../base/feature-level.ts';
 import { dropUser, keepRules, rulesOf, userNames } from '../../commands/acl/stored-users.ts';
 import { FROM_CLUSTER } from '../../config/gateway/parameters.ts';
+import { findParameter } from '../../config/parameters.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Core } from '../../server/feature.ts';
 import type { GroupState } from './protocol.ts';
@@ -45,10 +46,13 @@ export class Mirror {
       if (!FROM_CLUSTER.includes(name) || this.#own.has(name)) continue;
       if (this.#inForce.get(name) === value) continue;
       this.#inForce.set(name, value);
-      const refusal = config.set([[name, value]], { initialized: true });
-      if (refusal !== null)
+      const isFixed = findParameter(name)?.change === 'launch';
+      const refusal = isFixed
+        ? config.assign(name, value)
+        : config.set([[name, value]], { initialized: true })?.text;
+      if (refusal)
         logger.warning(
-          `The cluster's ${name} does not hold on this gateway: ${refusal.text}. Upgrade it`,
+          `The cluster's ${name} does not hold on this gateway: ${refusal}. Upgrade it`,
         );
     }
     for (const name of renamed) this.#hide(name);

@@ -42,6 +42,8 @@ export interface GroupState {
   readonly databases: number;
   /** Every committed write is on so many nodes besides the leader. */
   readonly copies: number;
+  /** The error of commands that need memory. It is empty while the leader has some. */
+  readonly memoryRefusal: string;
   /** The leader's values of the parameters in `FROM_CLUSTER`. */
   readonly settings: readonly NameAndValue[];
   /** The commands whose names `rename-command` has taken away on the leader. */

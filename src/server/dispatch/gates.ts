@@ -56,7 +56,7 @@ export function allGates(
 ): ErrorReply | null {
   return (
     checkLogin(command, session) ??
-    session.port.refusal?.(command, args) ??
+    session.port.refusal?.(command, args, session) ??
     facts.access.refuse(session, command, args) ??
     checkMode(command, session, facts) ??
     checkResources(command, session, facts, args)

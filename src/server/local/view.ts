@@ -169,7 +169,9 @@ export class LocalView implements LocalNode {
     // RAFT.DEBUG EXEC is itself a test tool.
     if (this.admin.isExecuting || allowed === 'yes') return true;
     if (allowed === 'no') return false;
-    const host = this.#server.clients.get(session.id)?.socket.remote.host ?? '';
+    // For a gateway's client this is the gateway's host, and the gateway has checked that of its client.
+    const { remote } = session as Session;
+    const host = this.#server.clients.get(session.id)?.socket.remote.host ?? remote?.host ?? '';
     return (
       host.startsWith('/') ||
       host.startsWith('127.') ||

@@ -139,6 +139,10 @@ export class ProxiedClient implements Transport, RemoteClient {
     return { origin: this.#link.from, id: this.#id };
   }
 
+  get host(): string {
+    return this.#link.socket.remote.host;
+  }
+
   get isOfAnyGroup(): boolean {
     return this.#link.from >= FIRST_FOREIGN_NODE;
   }

@@ -129,6 +129,7 @@ const GATEWAY_STATE = object({
   level: COUNT,
   databases: EPOCH,
   copies: COUNT,
+  memoryRefusal: STRING,
   settings: list(tuple(STRING, STRING)),
   renamed: list(STRING),
 });

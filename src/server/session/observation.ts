@@ -43,6 +43,8 @@ export interface RemoteClient {
   readonly slowFrom: number;
   /** For the entry of the command that is being dispatched; null: it names no origin. */
   readonly header: EntryHeader | null;
+  /** The host of its node or gateway. */
+  readonly host: string;
   /** It came over a link between groups, so its node may not apply this group's log. */
   readonly isOfAnyGroup: boolean;
   /** By sending its command, its node has completed a majority that follows this leader. */

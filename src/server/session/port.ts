@@ -26,7 +26,7 @@ export interface PortHandler {
   /** Whether the command needs no permission here. */
   isPublic(command: Command): boolean;
   /** Returns why this port does not take the command from any user, or null. */
-  refusal?(command: Command, args: Args): ErrorReply | null;
+  refusal?(command: Command, args: Args, session: LocalSession): ErrorReply | null;
   localContext(session: LocalSession): CommandContext;
   /** Returns the error that a local command would get now because it needs other nodes, or null. */
   outageFor?(command: LocalCommand, args: Args): ErrorReply | null;

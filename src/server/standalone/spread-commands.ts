@@ -46,11 +46,13 @@ const MERGES: ReadonlyMap<string, Merge> = new Map([
   ['commandlog|reset', ok],
 ]);
 
-/** Those of them that also run on gateways. A pause holds a gateway's commands at the leaders. */
+/** Those of them that also run on all gateways. */
 export const OF_GATEWAYS: ReadonlySet<string> = new Set([
   'client|list',
   'client|kill',
   'client|unblock',
+  'client|pause',
+  'client|unpause',
 ]);
 
 interface CommandRequest {
@@ -143,11 +145,11 @@ export class SpreadCommands {
     const words = args.strings();
     const own = this.#host.dispatcher.pause.sparingProxied(() => command.run(context, args));
     if (own !== OK) return own;
+    const runHere = (): Reply | Deferred =>
+      this.#withGateways(command.run(context, args), words, context.session as Session);
     return new Postponed((done) =>
       this.#ask({ words, sparesProxied: true }, (first) => {
-        const second = isError(first)
-          ? first
-          : this.#spread(command.run(context, args), words, command.name);
+        const second = isError(first) ? first : this.#spread(runHere(), words, command.name);
         if (second instanceof Postponed) second.start(done);
         else done(second as Reply);
       }),
@@ -176,7 +178,7 @@ export function namesOwnClient(
 }
 
 /** Merges this server's reply to the command `name` with those that `ask` gets, unless it is a failure. */
-function joined(
+export function joined(
   own: Reply | Deferred,
   name: string,
   ask: (done: (others: Reply[] | ErrorReply) => void) => void,
@@ -191,12 +193,12 @@ function joined(
 }
 
 /** A client that one node lacks may be at another. */
-export function isFailure(reply: Reply): boolean {
+function isFailure(reply: Reply): boolean {
   return isError(reply) && reply.text !== NO_SUCH_CLIENT;
 }
 
 /** Makes one reply of those that several servers have given to the command `name`. */
-export function merged(name: string, replies: readonly Reply[]): Reply {
+function merged(name: string, replies: readonly Reply[]): Reply {
   const merge = MERGES.get(name) ?? ok;
   const found = replies.filter((reply) => !isError(reply));
   return replies.find(isFailure) ?? (found.length === 0 ? (replies[0] as Reply) : merge(found));

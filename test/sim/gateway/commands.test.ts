@@ -137,7 +137,7 @@ for (const [shape, make] of Object.entries(SHAPES)) {
 
 t.test("CONFIG concerns the cluster, but shows the gateway's own port", (t) => {
   const { cluster, start, through, pass } = oneGroup(6);
-  const gateway = start(['--maxclients', '77', '--slowlog-max-len', '5']);
+  const gateway = start(['--tcp-backlog', '77', '--slowlog-max-len', '5']);
   const client = through(gateway);
   t.equal(
     client.call('CONFIG', 'SET', 'maxmemory', '1gb', 'timeout', 900, 'slowlog-max-len', 9),
@@ -145,13 +145,14 @@ t.test("CONFIG concerns the cluster, but shows the gateway's own port", (t) => {
   );
   pass(300);
   for (const { server } of cluster.nodes) t.equal(server.settings.maxmemory, 2 ** 30);
-  t.same(client.call('CONFIG', 'GET', 'maxmemory', 'maxclients'), [
+  t.same(client.call('CONFIG', 'GET', 'maxmemory', 'tcp-backlog'), [
     'maxmemory',
     `${2 ** 30}`,
-    'maxclients',
+    'tcp-backlog',
     '77',
   ]);
   t.match(gateway.server.settings, { timeout: 900, slowlogMaxLen: 5 }, 'its own values stay');
+  t.match(client.call('CONFIG', 'SET', 'masterauth', 'x'), /it belongs to this gateway/);
   client.call('CLIENT', 'CAPA', 'balsa');
   t.equal(client.call('CONFIG', 'SET', 'maxclients', 88), 'OK');
   t.equal(gateway.server.settings.maxclients, 88);
@@ -238,5 +239,57 @@ t.test('INFO is answered while the cluster is down, with what was last known', (
   t.match(client.info(), { role: 'master', db0: /^keys=1/ });
   t.ok(simulation.now - since < 50);
   t.equal(client.info('gateway').gateway_groups_linked, '0');
+  t.end();
+});
+
+t.test("DEBUG follows the nodes' enable-debug-command", (t) => {
+  for (const [value, reply] of [
+    ['yes', /^OK$/],
+    ['local', /not allowed/],
+    ['no', /not allowed/],
+  ]) {
+    const { start, through } = oneGroup(12, ['--enable-debug-command', value]);
+    const gateway = start();
+    t.match(through(gateway).call('DEBUG', 'SLEEP', 0), reply);
+    t.equal(gateway.server.settings.enableDebugCommand, value);
+  }
+  t.end();
+});
+
+t.test('a pause holds the clients of all gateways, and any of them ends it', (t) => {
+  const { start, through, pass } = oneGroup(13);
+  const [first, second] = [start(), start()];
+  const [operator, writer, other] = [through(first), through(second), through(second)];
+  t.equal(operator.call('CLIENT', 'PAUSE', 100_000, 'WRITE'), 'OK');
+  writer.send('INCR', 'n');
+  pass(2000);
+  t.same([writer.heard, other.info('clients').blocked_clients], [[], '1']);
+  t.equal(other.call('CLIENT', 'UNPAUSE'), 'OK');
+  t.same([writer.next(), operator.call('INCR', 'n')], [1, 2]);
+  t.end();
+});
+
+t.test('a transaction refuses a write at once while the cluster has no memory', (t) => {
+  const { start, through } = oneGroup(14);
+  const client = through(start());
+  const transaction = () => client.pipeline([['MULTI'], ['SET', 'k', 1], ['EXEC']]);
+  client.call('CONFIG', 'SET', 'maxmemory', 1);
+  t.match(transaction(), ['OK', /^-OOM/, /^-EXECABORT/]);
+  client.call('CONFIG', 'SET', 'maxmemory', 0);
+  t.same(transaction(), ['OK', 'QUEUED', ['OK']]);
+  t.end();
+});
+
+t.test('a program can set the parameters to the values that it has read', (t) => {
+  const { start, through } = oneGroup(15);
+  const client = through(start());
+  t.equal(
+    client.call(
+      'CONFIG',
+      'SET',
+      ...client.call('CONFIG', 'GET', 'gateway', 'port', 'bind', 'timeout'),
+    ),
+    'OK',
+  );
   t.end();
 });

@@ -172,7 +172,7 @@ export class GatewayLinks {
     if (leader === null) return;
     if (this.#gateways.size > 0) {
       this.#usedAt = now;
-      // A member's address, or what is known of the other groups' levels, changes without a new map.
+      // Members' addresses, the other groups' levels and free memory change without a new map.
       this.#tellState(replica);
       this.#setPolicy(leader, true);
     } else if (now - this.#usedAt > UNUSED_AFTER) this.#setPolicy(leader, false);

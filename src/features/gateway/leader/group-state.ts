@@ -22,7 +22,7 @@ export function directoryOf({ keyspace, clusterId }: Replica, { calls }: Groups)
 }
 
 export function stateOf(
-  { config }: Pick<Core, 'config'>,
+  { config, facts }: Pick<Core, 'config' | 'facts'>,
   replica: Replica,
   groups: Groups,
 ): GroupState {
@@ -36,6 +36,7 @@ export function stateOf(
     level: replica.keyspace.level,
     databases: replica.keyspace.count,
     copies: Math.floor(voters.length / 2),
+    memoryRefusal: facts.memory.refusal?.text ?? '',
     settings: config.get(shared),
     renamed: config.renames.list().map(([canonical]) => canonical),
   };

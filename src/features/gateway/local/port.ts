@@ -2,26 +2,20 @@ import type { Command, LocalCommand, LocalContext } from '../../../commands/comm
 import { arityError, type CommandTable } from '../../../commands/command-table.ts';
 import { DEFERRED, Deferred, type LocalSession, Postponed } from '../../../commands/local.ts';
 import type { Renames } from '../../../commands/policy/renames.ts';
-import { isOwnOfGateway } from '../../../config/gateway/parameters.ts';
 import type { Args } from '../../../resp/args.ts';
-import { ErrorReply, isError, MapReply, NO_REPLY, OK, type Reply } from '../../../resp/reply.ts';
-import { listIn, textIn } from '../../../resp/reply-parts.ts';
+import { ErrorReply, isError, NO_REPLY, OK, type Reply } from '../../../resp/reply.ts';
 import type { Core } from '../../../server/feature.ts';
 import { LocalServices, ServerContext } from '../../../server/local/context.ts';
 import type { Waits } from '../../../server/local/view.ts';
 import type { CommandContext, PortHandler } from '../../../server/session/port.ts';
 import type { Session } from '../../../server/session/session.ts';
 import { LeaderEffects } from '../../../server/standalone/leader-effects.ts';
-import {
-  isFailure,
-  merged,
-  namesOwnClient,
-  OF_GATEWAYS,
-} from '../../../server/standalone/spread-commands.ts';
+import { joined, namesOwnClient, OF_GATEWAYS } from '../../../server/standalone/spread-commands.ts';
 import { StandaloneView } from '../../../server/standalone/view.ts';
 import type { Done } from '../../sharding/host.ts';
 import { isRelayed } from '../protocol.ts';
 import type { GatewayInfo } from './info.ts';
+import { withOwnParameters, withoutOwnParameters } from './parameters.ts';
 import type { Relay } from './relay.ts';
 
 /** These need a node's log, files or links. */
@@ -41,6 +35,8 @@ interface Parts {
   readonly relay: Relay;
   readonly info: GatewayInfo;
   readonly waits: Waits;
+  /** Returns the error of commands that need memory, if no group has any left. */
+  memoryRefusal(): ErrorReply | null;
   /** Calls back once the leaders know what this gateway's clients have subscribed to. */
   confirmSubscriptions(done: () => void): void;
 }
@@ -80,7 +76,10 @@ export class GatewayPort implements PortHandler {
     return renames.isEmpty ? null : renames;
   }
 
-  refusal({ name, kind }: Command): ErrorReply | null {
+  refusal({ name, kind, flags }: Command, _args: Args, session: LocalSession): ErrorReply | null {
+    // A queued command reaches no leader before EXEC, and Redis refuses it at once.
+    if (flags.includes('denyoom') && (session as Session).transaction !== null)
+      return this.#parts.memoryRefusal();
     if (kind !== 'local' || !OF_NODES.test(name)) return null;
     return new ErrorReply(`ERR this is a gateway, which cannot run '${name}'. Send it to a node`);
   }
@@ -96,6 +95,7 @@ export class GatewayPort implements PortHandler {
       this.#effects.around(command, given, () => command.run(context, given));
     const isOwn =
       session === this.#absent ||
+      (name === 'debug' && !context.node.allowsDebug(session)) ||
       (name.startsWith('config|') && this.#operators.has(session)) ||
       (OF_GATEWAYS.has(name) && namesOwnClient(this.#host, command, args));
     if (isOwn) return runHere(args);
@@ -103,13 +103,15 @@ export class GatewayPort implements PortHandler {
     const { relay, info } = this.#parts;
     if (name === 'info')
       return new Postponed((done) => info.run(session, command, kept.strings(), done));
-    return new Postponed((done) =>
-      relay.forClient(session, command, kept.strings(), (reply) => {
-        if (name === 'config|get') done(this.#withOwnParameters(session, reply));
-        else if (!ALSO_HERE.has(name) || isFailure(reply)) done(reply);
-        else whenDone(runHere(kept), (own) => done(merged(name, [own, reply])));
-      }),
-    );
+    const words =
+      name === 'config|set' ? withoutOwnParameters(context, kept.strings()) : kept.strings();
+    if (isError(words)) return words;
+    const ask = (done: Done): void => relay.forClient(session, command, words, done);
+    if (name === 'config|set' && words.length === 2) return OK;
+    if (ALSO_HERE.has(name))
+      return joined(runHere(kept), name, (done) => ask((reply) => done([reply])));
+    if (name !== 'config|get') return new Postponed(ask);
+    return new Postponed((done) => ask((reply) => done(withOwnParameters(context, reply))));
   }
 
   /** The confirmations stay behind a placeholder until no message can be missed any more. */
@@ -127,20 +129,6 @@ export class GatewayPort implements PortHandler {
     return OK;
   }
 
-  /** The leader's port, addresses and files would mislead a client of this gateway. */
-  #withOwnParameters(session: Session, reply: Reply): Reply {
-    if (isError(reply)) return reply;
-    // In RESP2 the names and values come in turns.
-    const words = (reply instanceof MapReply ? reply.pairs.flat() : listIn(reply)).map(textIn);
-    const pairs: (readonly [string, string])[] = [];
-    for (let i = 0; i < words.length; i += 2) {
-      const [name = '', value = ''] = words.slice(i, i + 2);
-      const own = isOwnOfGateway(name) ? this.#services.node.configGet(session, [name]) : [];
-      pairs.push(own[0] ?? [name, value]);
-    }
-    return new MapReply(pairs);
-  }
-
   /** Runs a command about clients that a client of another server has sent. */
   answer(args: Args, done: Done): void {
     const command = this.table.resolve(args);
@@ -149,10 +137,10 @@ export class GatewayPort implements PortHandler {
       return;
     }
     this.#absent ??= this.#host.own.borrow().session;
-    whenDone(
-      arityError(command, args) ?? this.#services.runQueued(this.#absent, { command, args }),
-      done,
-    );
+    const reply =
+      arityError(command, args) ?? this.#services.runQueued(this.#absent, { command, args });
+    if (reply instanceof Postponed) reply.start(done);
+    else done(reply);
   }
 
   isPublic(): boolean {
@@ -170,9 +158,4 @@ export class GatewayPort implements PortHandler {
   unsubscribe(session: Session): void {
     this.#host.pubsub.subscriptions.forget(session);
   }
-}
-
-function whenDone(reply: Reply | Deferred, done: Done): void {
-  if (reply instanceof Postponed) reply.start(done);
-  else done(reply as Reply);
 }
