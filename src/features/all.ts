@@ -1,6 +1,6 @@
 import type { Core, Feature } from '../server/feature.ts';
 import { gateway, linkedGateways } from './gateway/feature.ts';
-import { http } from './http/feature.ts';
+import { http, httpAtGateway } from './http/feature.ts';
 import { ldap } from './ldap/feature.ts';
 import { replication } from './replication/feature.ts';
 import { search, searchAtGateway } from './search/feature.ts';
@@ -12,7 +12,8 @@ import { sharding } from './sharding/feature.ts';
  * list: search runs some commands on the client's node, which sharding would send to other groups.
  */
 export function allFeatures(core: Core): Feature[] {
-  if (core.node.mirror !== null) return [searchAtGateway(core), gateway(core)];
+  // Features open in order too, and the probes must answer while a gateway waits for its cluster.
+  if (core.node.mirror !== null) return [httpAtGateway(core), searchAtGateway(core), gateway(core)];
   const { groups, ...slots } = sharding(core);
   return [
     replication(core, groups),

@@ -191,6 +191,13 @@ export class Gateway implements GatewayService {
     }));
   }
 
+  whyNotReady(): string | null {
+    const { lifecycle, node } = this.#host;
+    if (lifecycle.isStopping) return 'shutting down';
+    if (node.state === 'up') return this.#leaders.outage();
+    return `starting: ${this.#start?.reasons || 'waiting for the cluster'}`;
+  }
+
   infoFields(): Fields {
     const links = this.links();
     const { requests, resent, recovered } = this.#host.proxy.stats;

@@ -5,6 +5,7 @@ import type { Frame } from '../../replica/links/frame.ts';
 import { readNumbers } from '../../replica/links/packed-numbers.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
 import type { Core } from '../../server/feature.ts';
+import { groupHoldTime } from '../../server/node/hold-time.ts';
 import { shortId } from '../../status/problems.ts';
 import { wordsIn } from '../sharding/keyspace/change-sender.ts';
 import type { GroupLink } from '../sharding/proxy/group-link.ts';
@@ -177,6 +178,17 @@ export class Leaders implements LinkTargets, LinkWatcher {
       !isReady &&
       this.#host.now() - readyAt > DOWN_ELECTIONS * this.#host.settings.raftElectionTimeout
     );
+  }
+
+  /** Returns why no key can be served, or null. A group counts as lost only after an election's time. */
+  outage(): string | null {
+    const { map } = this.#parts;
+    const since = this.#host.now() - groupHoldTime(this.#host.settings);
+    const links = map.groups
+      .filter((group) => map.hasSlots(group))
+      .map((group) => this.links.linkTo(group));
+    if (links.some(({ isReady, readyAt }) => isReady || readyAt >= since)) return null;
+    return this.failures().join('; ') || 'no group has slots';
   }
 
   /** Describes each link that is down. */

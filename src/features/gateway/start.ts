@@ -27,6 +27,8 @@ export class Start {
   #searchAt = 0;
   #warnAt: number;
   #refusedSince: number | null = null;
+  /** Says why the last search has not ended the start. */
+  reasons = '';
 
   constructor(
     host: Pick<Core, 'world' | 'logger' | 'now' | 'events'>,
@@ -79,6 +81,7 @@ export class Start {
       ofLinks.length === 0 && kinds.includes('lasting') && !kinds.includes('passing');
     this.#refusedSince = isRefused ? (this.#refusedSince ?? now) : null;
     const reasons = [...failures.map(({ text }) => text), ...ofLinks].join('; ');
+    this.reasons = reasons;
     if (now - (this.#refusedSince ?? now) >= REFUSAL_PATIENCE)
       this.finish(new ConfigError(`the cluster refuses this gateway. ${reasons}`));
     else if (now >= this.#warnAt && !isRefused) {

@@ -1,12 +1,12 @@
 import type { HttpRequest } from '../../world/http/http.ts';
-import type { HttpHost } from './host.ts';
+import type { PortHost } from './host.ts';
 
 /** A name or a bracketed IPv6 address, and perhaps a port. */
 const HOST_HEADER = /^(\[[0-9a-f:.]+\]|[a-z0-9_.-]+)(:\d{1,5})?$/;
 const IP_ADDRESS = /^(\[.*\]|\d{1,3}(\.\d{1,3}){3})$/;
 
 /** Why a request is refused whoever sends it; null: it may go on to the login. */
-export function refusal(server: HttpHost, request: HttpRequest): string | null {
+export function refusal(server: PortHost, request: HttpRequest): string | null {
   const { port, tlsPort, tlsAuthClients } = server.settings;
   if (server.listeners.isProtectedFrom(request.remote.host)) {
     return (
@@ -24,7 +24,7 @@ export function refusal(server: HttpHost, request: HttpRequest): string | null {
 }
 
 /** A page whose own name is made to resolve to this node would otherwise have the console's origin. */
-function hostRefusal(server: HttpHost, { headers }: HttpRequest): string | null {
+function hostRefusal(server: PortHost, { headers }: HttpRequest): string | null {
   const name = HOST_HEADER.exec(headers['host']?.toLowerCase() ?? '')?.[1]?.replace(/\.$/, '');
   if (name === undefined) return 'The Host header is missing or malformed';
   if (IP_ADDRESS.test(name) || name === 'localhost') return null;

@@ -1,7 +1,6 @@
 import { addressText } from '../../base/address.ts';
 import { tlsSettingsOf } from '../../base/tls-settings.ts';
 import type { SessionView } from '../../status/api-types.ts';
-import { COPIED } from '../../status/readiness.ts';
 import {
   errorResponse,
   type HttpRequest,
@@ -9,38 +8,32 @@ import {
   jsonResponse,
   textResponse,
 } from '../../world/http/http.ts';
-import { addAnswerers } from './answerers.ts';
-import { Api } from './api.ts';
-import { Durations } from './durations.ts';
 import { refusal } from './guard.ts';
-import { History } from './history.ts';
-import type { HttpHost } from './host.ts';
+import type { PortHost } from './host.ts';
 import { Logins } from './logins.ts';
-import { metricFamilies } from './metrics.ts';
 import { denial, permissionsOf, readable } from './permissions.ts';
-import { probeReadiness } from './ready-probe.ts';
 import { type Call, parameterProblem } from './route.ts';
+import type { Site } from './site.ts';
 
 const API = '/api/v1/';
 const CHALLENGE = { 'www-authenticate': 'Basic realm="balsa", charset="UTF-8"' };
+const ONLY_ON_NODES =
+  'Not found. A gateway serves /livez, /readyz and /metrics. The console and the API are on the nodes';
 
 type Respond = (response: HttpResponse) => void;
 
-/** `http-port`: probes, metrics, the JSON API and the console. It opens before the node reads its files. */
+/** `http-port` opens before a node reads its files, and before a gateway reaches its cluster. */
 export class HttpPort {
-  readonly #server: HttpHost;
-  readonly #durations: Durations;
+  readonly #server: PortHost;
+  readonly #site: Site;
   readonly #logins: Logins;
-  readonly #api: Api;
-  /** Before that, the node does not know its users. */
+  /** Before that, the server does not know its users. */
   #hasStarted = false;
 
-  constructor(server: HttpHost) {
+  constructor(server: PortHost, site: Site) {
     this.#server = server;
-    this.#durations = new Durations(server);
+    this.#site = site;
     this.#logins = new Logins(server);
-    this.#api = new Api(server, server.status.peers);
-    addAnswerers(server, new History(server, this.#durations));
     server.events.started.add(() => {
       this.#hasStarted = true;
     });
@@ -88,10 +81,11 @@ export class HttpPort {
     const { path, method } = request;
     const fail = (status: number, error: string): void =>
       respond(errorResponse(path, status, error));
-    if (!this.#hasStarted)
-      fail(503, this.#server.copies.refusal === null ? 'starting: reading the log' : COPIED);
+    if (this.#site.routes === null && !['/livez', '/readyz', '/metrics'].includes(path))
+      fail(404, ONLY_ON_NODES);
+    else if (!this.#hasStarted) fail(503, this.#site.whyStarting());
     else if (path === '/readyz' && method === 'GET') {
-      probeReadiness(this.#server, this.#server.status.peers, (problem) =>
+      this.#site.probe((problem) =>
         respond(problem === null ? textResponse(200, 'ok') : textResponse(503, problem)),
       );
     } else {
@@ -129,7 +123,7 @@ export class HttpPort {
       respond(this.#session(request, user));
       return;
     }
-    const route = this.#api.routes.get(path.slice(API.length));
+    const route = this.#site.routes?.get(path.slice(API.length));
     if (route === undefined || route.method !== method) {
       respond(route ? wrongMethod(path, route.method) : errorResponse(path, 404, 'Not found'));
       return;
@@ -156,11 +150,10 @@ export class HttpPort {
       respond(textResponse(403, denied));
       return;
     }
-    this.#api.health.own((health, status) =>
-      this.#safely(request, respond, () => {
-        const families = metricFamilies(this.#server, this.#durations, health, status);
-        respond({ status: 200, body: { kind: 'metrics', families } });
-      }),
+    this.#site.scrape((read) =>
+      this.#safely(request, respond, () =>
+        respond({ status: 200, body: { kind: 'metrics', families: read() } }),
+      ),
     );
   }
 

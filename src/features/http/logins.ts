@@ -4,7 +4,7 @@ import type { Session, Transport } from '../../server/session/session.ts';
 import type { HttpRequest } from '../../world/http/http.ts';
 import { hashOfPassword } from '../../world/proof.ts';
 import { randomDigits } from '../../world/random-digits.ts';
-import type { HttpHost } from './host.ts';
+import type { PortHost } from './host.ts';
 
 const DEFAULT_USER = 'default';
 /** For one more, the session that was unused for longest ends. */
@@ -34,11 +34,11 @@ interface ConsoleSession {
 
 /** Finds out which ACL user sends a request: by password, session token or certificate. */
 export class Logins {
-  readonly #server: HttpHost;
+  readonly #server: PortHost;
   /** By the hash of the token; the most recently used is last. */
   readonly #sessions: Map<string, ConsoleSession> = new Map();
 
-  constructor(server: HttpHost) {
+  constructor(server: PortHost) {
     this.#server = server;
   }
 

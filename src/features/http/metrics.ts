@@ -8,7 +8,7 @@ import { healthMetrics, type OwnHealth } from './health-metrics.ts';
 import type { HttpHost } from './host.ts';
 import { INFO_SECTIONS, infoMetrics } from './info-metrics.ts';
 import { counter, gauge, histogram, states } from './metric-families.ts';
-import { redisMetrics } from './redis-metrics.ts';
+import { type ProcessStatus, redisMetrics } from './redis-metrics.ts';
 import { replicationMetrics } from './replication-metrics.ts';
 
 /** All of `/metrics`. No label has a key, a client or a user. */
@@ -24,6 +24,7 @@ export function metricFamilies(
     ...infoMetrics(server.dataPort.infoFields(INFO_SECTIONS)),
     ...healthMetrics(health),
     removedGroups(server),
+    ...servingMetrics(status),
     ...node(status),
     waitingClients(server),
     ...longTurns(server),
@@ -60,29 +61,36 @@ function longTurns({ statistics }: HttpHost): MetricFamily[] {
   ];
 }
 
-function node({ server, raft, memory, clients, proxy, notReady }: NodeStatus): MetricFamily[] {
-  const { version, address, certificates } = server;
-  const info = { version, address, group: raft.groupId, node_id: raft.nodeId };
+/** Returns those of balsa's own metrics that a gateway has too. */
+export function servingMetrics({ server, memory, proxy, notReady }: ProcessStatus): MetricFamily[] {
+  const { certificates } = server;
   const expiries = certificates.map(({ use, expiresAt }) => [{ use }, expiresAt / 1000] as const);
+  return [
+    gauge('balsa_ready', 'Whether the node is ready for traffic.', notReady === null),
+    gauge('balsa_heap_used_bytes', 'What counts against the heap limit.', memory.heap),
+    gauge('balsa_heap_limit_bytes', 'The heap limit.', memory.heapLimit),
+    gauge('balsa_heap_and_buffers_bytes', 'Heap and buffers.', memory.heapAndBuffers),
+    counter('balsa_proxy_requests_total', 'Commands proxied to another node.', proxy.requests),
+    counter('balsa_proxy_failures_total', 'Proxied, outcome unknown.', proxy.failedResponses),
+    gauge('balsa_proxy_in_doubt', 'Proxied commands that await their outcome.', proxy.inDoubt),
+    gauge('balsa_certificate_expiry_timestamp_seconds', 'When certificates expire.', expiries),
+  ];
+}
+
+function node({ server, raft, memory, clients }: NodeStatus): MetricFamily[] {
+  const { version, address } = server;
+  const info = { version, address, group: raft.groupId, node_id: raft.nodeId };
   const { lastBackupAt } = server;
   const backupAt =
     lastBackupAt === null ? null : [[{ group: raft.groupId }, lastBackupAt / 1000] as const];
   const supported = raft.supportedFeatureLevel;
   return [
     gauge('balsa_node_info', 'Release, address, Raft group and id of the node.', [[info, 1]]),
-    gauge('balsa_ready', 'Whether the node is ready for traffic.', notReady === null),
     gauge('balsa_feature_level', 'Feature level of the cluster.', raft.featureLevel),
     gauge('balsa_feature_level_supported', 'Highest feature level of this release.', supported),
-    gauge('balsa_heap_used_bytes', 'What counts against the heap limit.', memory.heap),
-    gauge('balsa_heap_limit_bytes', 'The heap limit.', memory.heapLimit),
-    gauge('balsa_heap_and_buffers_bytes', 'Heap and buffers.', memory.heapAndBuffers),
     gauge('balsa_writes_refused', 'Whether writes get OOM.', memory.refusesWrites),
     gauge('balsa_held_clients', 'Clients whose command waits for a leader.', clients.held),
     gauge('balsa_slowed_clients', 'Clients whose write waits for room.', clients.slowed),
-    counter('balsa_proxy_requests_total', 'Commands proxied to another node.', proxy.requests),
-    counter('balsa_proxy_failures_total', 'Proxied, outcome unknown.', proxy.failedResponses),
-    gauge('balsa_proxy_in_doubt', 'Proxied commands that await their outcome.', proxy.inDoubt),
-    gauge('balsa_certificate_expiry_timestamp_seconds', 'When certificates expire.', expiries),
     gauge('balsa_last_backup_timestamp_seconds', 'When a whole backup was last read.', backupAt),
   ];
 }

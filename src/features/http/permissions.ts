@@ -1,5 +1,5 @@
 import type { Permission } from '../../status/api-types.ts';
-import type { HttpHost } from './host.ts';
+import type { PortHost } from './host.ts';
 
 /** A user may do over HTTP what the same command would do on the data port. */
 const COMMANDS: Readonly<Record<Permission, readonly [string, ...string[]]>> = {
@@ -18,7 +18,7 @@ const COMMANDS: Readonly<Record<Permission, readonly [string, ...string[]]>> = {
 
 /** Why the user lacks this permission; null: it has it. */
 export function denial(
-  server: HttpHost,
+  server: PortHost,
   user: string,
   permission: Permission | null,
 ): string | null {
@@ -35,7 +35,7 @@ export function denial(
   return `User ${readable(user)} has no permissions to run the '${name}' command`;
 }
 
-export function permissionsOf(server: HttpHost, user: string): Permission[] {
+export function permissionsOf(server: PortHost, user: string): Permission[] {
   const all = Object.keys(COMMANDS) as Permission[];
   return all.filter((permission) => denial(server, user, permission) === null);
 }

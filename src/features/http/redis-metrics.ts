@@ -1,21 +1,44 @@
 import type { CommandTime } from '../../server/observe/command-time.ts';
 import type { NodeStatus } from '../../status/types.ts';
 import type { MetricFamily, MetricValue } from '../../world/http/http.ts';
-import type { HttpHost } from './host.ts';
+import type { PortHost } from './host.ts';
 import { counter, gauge } from './metric-families.ts';
 
 /** Databases below this number are listed even if empty; of the others, so many that have keys. */
 const LISTED_DATABASES = 16;
 const MAX_DATABASES = 256;
 
+/** The parts of a status that need neither a log nor a dataset. */
+export type ProcessStatus = Pick<
+  NodeStatus,
+  'server' | 'memory' | 'clients' | 'counters' | 'proxy' | 'notReady'
+>;
+
 /** The metrics that redis_exporter has too, under its names and with its labels. */
-export function redisMetrics(server: HttpHost, status: NodeStatus): MetricFamily[] {
+export function redisMetrics(server: PortHost, status: NodeStatus): MetricFamily[] {
   return [
+    ...redisServingMetrics(server, status),
     ...instance(status),
-    ...traffic(status),
     ...storage(status),
     ...keyspace(server, status),
-    ...commands(server),
+  ];
+}
+
+/** Returns those about the process, its connections and its commands, which a gateway has too. */
+export function redisServingMetrics(server: PortHost, status: ProcessStatus): MetricFamily[] {
+  return [...ofProcess(status), ...traffic(status), ...commands(server)];
+}
+
+function ofProcess({ server, memory }: ProcessStatus): MetricFamily[] {
+  const startedAt = Math.floor(server.startedAt / 1000);
+  return [
+    gauge('redis_up', 'Always 1.', 1),
+    gauge('redis_uptime_in_seconds', 'Age of the process.', server.uptimeSeconds),
+    gauge('redis_start_time_seconds', 'When the process started.', startedAt),
+    counter('redis_cpu_user_seconds_total', 'CPU time in user mode.', server.cpuUserSeconds),
+    counter('redis_cpu_sys_seconds_total', 'CPU time in the kernel.', server.cpuSystemSeconds),
+    gauge('redis_memory_used_rss_bytes', 'Resident memory of the process.', memory.resident),
+    gauge('redis_total_system_memory_bytes', 'Memory of the machine or cgroup.', memory.machine),
   ];
 }
 
@@ -32,23 +55,17 @@ function instance({ server, raft, memory, log, replication, feed }: NodeStatus):
     process_id: server.pid,
   };
   const followers = raft.members.filter(({ link }) => isLeader && link?.state === 'connected');
-  const startedAt = Math.floor(server.startedAt / 1000);
   const offset = feed.offset ?? (isLeader ? log.lastIndex : log.appliedIndex);
   const copies = followers.length + feed.replicaCount;
   return [
-    gauge('redis_up', 'Always 1.', 1),
     gauge('redis_instance_info', 'Facts about the node. The leader is the master.', [[info, 1]]),
-    gauge('redis_uptime_in_seconds', 'Age of the process.', server.uptimeSeconds),
-    gauge('redis_start_time_seconds', 'When the process started.', startedAt),
-    counter('redis_cpu_user_seconds_total', 'CPU time in user mode.', server.cpuUserSeconds),
-    counter('redis_cpu_sys_seconds_total', 'CPU time in the kernel.', server.cpuSystemSeconds),
     gauge('redis_connected_slaves', 'Replicas, and the followers of a leader.', copies),
     gauge('redis_master_repl_offset', 'As in INFO replication.', offset),
     gauge('redis_loading_dump_file', 'Whether a snapshot is loading.', raft.state === 'loading'),
   ];
 }
 
-function traffic({ clients, counters }: NodeStatus): MetricFamily[] {
+function traffic({ clients, counters }: ProcessStatus): MetricFamily[] {
   const { maxInputBuffer, maxOutputBuffer } = clients;
   return [
     gauge('redis_connected_clients', 'Client connections.', clients.connected),
@@ -73,10 +90,8 @@ function storage({ memory, snapshot }: NodeStatus): MetricFamily[] {
   return [
     gauge('redis_memory_used_bytes', 'Estimated size of dataset and indexes.', memory.used),
     gauge('redis_memory_used_peak_bytes', 'The peak of that size.', memory.peak),
-    gauge('redis_memory_used_rss_bytes', 'Resident memory of the process.', memory.resident),
     gauge('redis_memory_max_bytes', 'The maxmemory setting; 0 is no limit.', memory.max),
     gauge('redis_config_maxmemory', 'The maxmemory setting; 0 is no limit.', memory.max),
-    gauge('redis_total_system_memory_bytes', 'Memory of the machine or cgroup.', memory.machine),
     gauge('redis_mem_fragmentation_ratio', 'Resident memory per heap and buffers.', fragmentation),
     gauge('redis_rdb_bgsave_in_progress', 'Whether a snapshot is running.', snapshot.isRunning),
     gauge('redis_rdb_changes_since_last_save', 'Changes since the snapshot.', changesSince),
@@ -85,7 +100,7 @@ function storage({ memory, snapshot }: NodeStatus): MetricFamily[] {
   ];
 }
 
-function keyspace(server: HttpHost, { databases, counters }: NodeStatus): MetricFamily[] {
+function keyspace(server: PortHost, { databases, counters }: NodeStatus): MetricFamily[] {
   const count = Math.min(LISTED_DATABASES, server.node.replica?.keyspace.count ?? 0);
   const all = new Map(Array.from({ length: count }, (_, i) => [i, { keys: 0, expiring: 0 }]));
   for (const db of databases.slice(0, MAX_DATABASES)) all.set(db.index, db);
@@ -101,7 +116,7 @@ function keyspace(server: HttpHost, { databases, counters }: NodeStatus): Metric
   ];
 }
 
-function commands(server: HttpHost): MetricFamily[] {
+function commands(server: PortHost): MetricFamily[] {
   const { observer, errorCodes } = server.statistics;
   const all = [...observer.commands()];
   const each = (value: (time: CommandTime) => number): [{ cmd: string }, number][] =>
@@ -127,7 +142,7 @@ function commands(server: HttpHost): MetricFamily[] {
 }
 
 function percentiles(
-  { settings }: HttpHost,
+  { settings }: PortHost,
   all: readonly (readonly [string, CommandTime])[],
 ): MetricFamily {
   const name = 'redis_latency_percentiles_usec';

@@ -16,6 +16,8 @@ export interface GatewayService {
   readonly isIdle: boolean;
   /** Its links to the leaders. A link that is down has the reason as `failure`. */
   links(): readonly { readonly group: string; readonly failure: string | null }[];
+  /** Returns why it should get no traffic, or null if it is ready. */
+  whyNotReady(): string | null;
 }
 
 /** On a node: the gateways that are connected to it, which they are only while it leads. */
