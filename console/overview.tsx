@@ -2,6 +2,7 @@ import { Fragment, h, type VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ClusterView, Permission } from '../src/status/api-types.ts';
 import { type Action, Confirm } from './actions.tsx';
+import { Gateways } from './gateways.tsx';
 import { GroupCard } from './group.tsx';
 import { Replication } from './replication.tsx';
 import { SlotMap } from './slots.tsx';
@@ -34,6 +35,7 @@ export function Overview({ cluster, permissions, isStale }: ViewProps): VNode {
         <GroupCard key={group.id} group={group} {...shared} />
       ))}
       <Replication cluster={cluster} />
+      <Gateways {...cluster.gateways} />
       {groups.length === 1 && <SlotMap cluster={cluster} />}
       {action !== null && <Confirm action={action} closed={closed} />}
     </Fragment>

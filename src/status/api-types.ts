@@ -2,6 +2,7 @@
 import type { Problem } from './problems.ts';
 import type {
   DatabaseStatus,
+  GatewayList,
   MoveStatus,
   ReplicaStatus,
   ReplicationStatus,
@@ -44,6 +45,7 @@ export interface ClusterView {
   readonly failuresTolerated: number | null;
   readonly problems: readonly Problem[];
   readonly groups: readonly GroupView[];
+  readonly gateways: GatewayList;
 }
 
 export interface GroupView {

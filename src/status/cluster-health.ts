@@ -1,10 +1,11 @@
 /** The judgement of a whole cluster. The console, the metrics and `balsa-admin cluster status` show it. */
 import type { GroupView, NodeView } from './api-types.ts';
 import { exposureOf, zonesOf } from './failure-domains.ts';
+import { joinedGateways } from './gateways.ts';
 import { groupView, informedOf } from './health.ts';
 import { listText, type Problem, problem } from './problems.ts';
 import { differencesBetweenGroups } from './settings.ts';
-import type { GroupReports, SlotRange } from './types.ts';
+import type { GatewayList, GroupReports, SlotRange } from './types.ts';
 
 /** What could be learned about one group. */
 export interface GroupSurvey {
@@ -28,6 +29,8 @@ export interface Health {
   readonly problems: readonly Problem[];
   /** Limits of the layout that are no problem. */
   readonly notes: readonly string[];
+  /** They are only listed. No gateway is a problem, whatever becomes of it. */
+  readonly gateways: GatewayList;
 }
 
 export function judgeCluster({ groups, unassigned }: ClusterSurvey): Health {
@@ -47,6 +50,7 @@ export function judgeCluster({ groups, unassigned }: ClusterSurvey): Health {
       ...problems,
     ],
     notes,
+    gateways: joinedGateways(answered.flatMap(({ reports }) => informedOf(reports).gateways ?? [])),
   };
 }
 

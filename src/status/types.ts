@@ -6,8 +6,6 @@ import type { ProblemCode } from './problems.ts';
  * one. Sizes are in bytes, and times in milliseconds since the Unix epoch.
  */
 export interface NodeStatus {
-  /** On a leader: the gateways whose home is its group. It is absent in reports before 0.5. */
-  readonly gateways?: readonly GatewayStatus[];
   readonly time: number;
   readonly server: ServerStatus;
   readonly raft: RaftStatus;
@@ -35,6 +33,8 @@ export interface NodeStatus {
   readonly hasHandedOver?: boolean;
   /** By name, those that should agree between nodes. A witness has none. */
   readonly settings?: Readonly<Record<string, string>>;
+  /** A leader lists the gateways whose home is its group. This is absent in reports before 0.5. */
+  readonly gateways?: GatewayList;
 }
 
 /** What readiness depends on, besides the state of Raft and of the log. */
@@ -80,6 +80,12 @@ export interface AdmissionStatus {
 export interface Alarm {
   readonly code: ProblemCode;
   readonly text: string;
+}
+
+export interface GatewayList {
+  readonly total: number;
+  /** Those with the most clients come first. There may be fewer than `total`. */
+  readonly items: readonly GatewayStatus[];
 }
 
 export interface GatewayStatus {

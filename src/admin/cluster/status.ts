@@ -3,7 +3,7 @@ import { countSlots, formatRanges } from '../../slots/ranges.ts';
 import type { GroupView, NodeDetails, NodeView } from '../../status/api-types.ts';
 import { zoneText } from '../../status/leader-zone.ts';
 import { isFault, problem } from '../../status/problems.ts';
-import type { CrossGroupStatus, DatabaseStatus } from '../../status/types.ts';
+import type { CrossGroupStatus, DatabaseStatus, GatewayList } from '../../status/types.ts';
 import { countText, plainText, sizeText } from '../sizes.ts';
 import { type AdminTools, DONE, FAILED } from '../tools.ts';
 import { allProblems, crossSlotWarnings, healthOf, type Witness, witnessesOf } from './problems.ts';
@@ -18,8 +18,9 @@ import {
   withReaders,
 } from './survey.ts';
 
-/** More ranges are only counted. */
+/** More ranges and gateways are only counted. */
 const MAX_SHOWN_RANGES = 8;
+const MAX_SHOWN_GATEWAYS = 10;
 
 interface GroupReport {
   readonly id: string;
@@ -154,11 +155,25 @@ function cutText({ cutAgeSeconds = null }: { readonly cutAgeSeconds?: number | n
   return cutAgeSeconds === null ? '' : `, last cut ${cutAgeSeconds.toFixed(1)} s old`;
 }
 
+function row(role: string, address: string, rest: string): string {
+  return `  ${role.padEnd(9)} ${address.padEnd(21)} ${rest}`.trimEnd();
+}
+
+function gatewayLines({ total, items }: GatewayList): string[] {
+  if (total === 0) return [];
+  const shown = items.slice(0, MAX_SHOWN_GATEWAYS);
+  const hint = `the ${shown.length} with the most clients (--json lists ${items.length})`;
+  return [
+    `${countText(total, 'gateway')}${total > shown.length ? `, of which ${hint}` : ''}:`,
+    ...shown.map(({ address, version, user, clients }) =>
+      row('gateway', address, `${version}, user ${user}, ${countText(clients, 'client')}`),
+    ),
+  ];
+}
+
 function groupLines(group: GroupReport): string[] {
   const { databases, members, witnesses, moves, source, replicas } = group;
   const filled = databases.map(({ index, keys }) => `db${index}: ${countText(keys, 'key')}`);
-  const row = (role: string, address: string, rest: string): string =>
-    `  ${role.padEnd(9)} ${address.padEnd(21)} ${rest}`.trimEnd();
   return [
     groupText(group),
     ...members.map((one) => row(one.role, one.address, memberText(one))),
@@ -190,6 +205,7 @@ export function showStatus(
 ): number {
   const { isSharded, guests } = cluster;
   const health = healthOf(cluster);
+  const { gateways } = health;
   const groups = cluster.groups.map((group, i) => groupReport(group, health.groups[i] ?? null));
   const findings = [
     ...allProblems(health),
@@ -206,6 +222,7 @@ export function showStatus(
   const rules = ruleReports(cluster);
   const lines = [
     ...groups.flatMap(groupLines),
+    ...gatewayLines(gateways),
     ...rules.map(ruleText),
     ...guests.map((address) => `server ${address} is in no group yet`),
     ...warnings.map((text) => `warning: ${text}`),
@@ -213,10 +230,8 @@ export function showStatus(
     `${countText(groups.length, 'group')}${isSharded ? '' : ' (not sharded)'}, ${countText(keys, 'key')}, ` +
       (problems.length === 0 ? 'no problems' : countText(problems.length, 'problem')),
   ];
-  if (asJson)
-    out(
-      JSON.stringify({ isSharded, groups, rules, guests, warnings, problems, findings }, null, 2),
-    );
+  const report = { isSharded, groups, gateways, rules, guests, warnings, problems, findings };
+  if (asJson) out(JSON.stringify(report, null, 2));
   else for (const line of lines) out(plainText(line));
   return problems.length === 0 ? DONE : FAILED;
 }

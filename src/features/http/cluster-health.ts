@@ -11,6 +11,7 @@ import type { GroupReports, NodeStatus } from '../../status/types.ts';
 import type { OwnHealth } from './health-metrics.ts';
 import type { HttpHost } from './host.ts';
 import type { OtherGroups } from './other-groups.ts';
+import { readable } from './permissions.ts';
 
 /** Milliseconds to wait for the members of this group. */
 const GATHER_MS = 300;
@@ -147,6 +148,7 @@ function clusterView(health: Health, { time, server }: NodeStatus): ClusterView 
       groups.length > 1 ? { ...one, text: `Group ${shortId(id)}: ${one.text}` } : one,
     );
   const problems = [...groups.flatMap(named), ...health.problems];
+  const { total, items } = health.gateways;
   const worst = problems.filter(({ level }) => level === 'critical');
   const spare = Math.min(...groups.map(({ failuresTolerated }) => failuresTolerated ?? -1));
   return {
@@ -159,5 +161,6 @@ function clusterView(health: Health, { time, server }: NodeStatus): ClusterView 
     failuresTolerated: spare < 0 ? null : spare,
     problems: [...worst, ...problems.filter(({ level }) => level !== 'critical')],
     groups,
+    gateways: { total, items: items.map((one) => ({ ...one, user: readable(one.user) })) },
   };
 }

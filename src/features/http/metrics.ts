@@ -77,7 +77,7 @@ export function servingMetrics({ server, memory, proxy, notReady }: ProcessStatu
   ];
 }
 
-function node({ server, raft, memory, clients }: NodeStatus): MetricFamily[] {
+function node({ server, raft, memory, clients, gateways }: NodeStatus): MetricFamily[] {
   const { version, address } = server;
   const info = { version, address, group: raft.groupId, node_id: raft.nodeId };
   const { lastBackupAt } = server;
@@ -91,6 +91,7 @@ function node({ server, raft, memory, clients }: NodeStatus): MetricFamily[] {
     gauge('balsa_writes_refused', 'Whether writes get OOM.', memory.refusesWrites),
     gauge('balsa_held_clients', 'Clients whose command waits for a leader.', clients.held),
     gauge('balsa_slowed_clients', 'Clients whose write waits for room.', clients.slowed),
+    gauge('balsa_gateways', 'On the leader: gateways that it lists.', gateways?.total ?? 0),
     gauge('balsa_last_backup_timestamp_seconds', 'When a whole backup was last read.', backupAt),
   ];
 }

@@ -99,6 +99,7 @@ export function raftClients(source: InfoSource): Fields {
     ['raft_proxy_resent_reqs', proxy.resent],
     ['raft_proxy_recovered_replies', proxy.recovered],
     ['raft_follower_reads', reads.onFollower],
+    ['raft_gateways', source.services.gateways?.list().length ?? 0],
   ];
 }
 

@@ -137,6 +137,11 @@ const ADMISSION = object({
   unreachableGroups: list(STRING),
 });
 
+const GATEWAY = object({
+  ...fields(STRING, 'address version user'),
+  ...fields(NUMBER, 'clients connectedSeconds'),
+});
+
 export const NODE_STATUS: Schema = object(
   {
     time: NUMBER,
@@ -179,6 +184,7 @@ export const NODE_STATUS: Schema = object(
     witnessZones: record(STRING),
     hasHandedOver: FLAG,
     settings: record(STRING),
+    gateways: object({ total: COUNT, items: list(GATEWAY) }),
   },
 );
 

@@ -2,6 +2,7 @@ import { AssertionError } from '../../base/assert.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { isSensitive } from '../../config/parameters.ts';
 import { FrameReader } from '../../replica/links/frame.ts';
+import { gatewayList } from '../../status/gateways.ts';
 import { whyNotReady } from '../../status/readiness.ts';
 import type { Counters, GroupReports, NodeStatus } from '../../status/types.ts';
 import type { Socket } from '../../world/world.ts';
@@ -77,7 +78,7 @@ export class Status {
 
   read(): NodeStatus {
     const source = this.#source;
-    const { sharding } = source.services;
+    const { sharding, gateways } = source.services;
     const [raft, log, serving] = [raftStatus(source), logStatus(source), this.readiness.read()];
     return {
       time: source.world.clock.wall(),
@@ -106,6 +107,7 @@ export class Status {
       witnessZones: this.#witnessZones.read(),
       ...(this.leaderReturn.hasHandedOver && { hasHandedOver: true }),
       settings: comparedSettings(source),
+      gateways: gatewayList(gateways?.list() ?? []),
     };
   }
 
