@@ -1,6 +1,7 @@
 import { addressText, parseAddress } from '../base/address.ts';
 import { Connection, type ConnectionSetup, type Words } from '../client/connection.ts';
 import { ConnectionError } from '../client/errors.ts';
+import { IS_GATEWAY_TEXT } from '../commands/raft/gateway.ts';
 import { type ErrorReply, isError, type Reply, SimpleString } from '../resp/reply.ts';
 import type { Address, World } from '../world/world.ts';
 import type { Login } from './login.ts';
@@ -60,6 +61,8 @@ export function refusal({ hint }: Login, name: string, { text }: ErrorReply): Ad
   if (text.startsWith('NOAUTH')) return new AdminError(`${name} requires a password: ${hint}`);
   if (/^ERR unknown command .RAFT\./.test(text))
     return new AdminError(`${name} is not a balsa node, or one of an earlier release`);
+  if (text.startsWith(IS_GATEWAY_TEXT))
+    return new AdminError(`${name} is a gateway. Give the address of a node of its cluster`);
   return new AdminError(`${name}: ${text}`);
 }
 

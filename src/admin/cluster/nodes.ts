@@ -1,5 +1,6 @@
 import { addressText, parseAddress } from '../../base/address.ts';
 import { USERS_LOADING_TEXT } from '../../commands/connection/auth.ts';
+import { IS_GATEWAY_TEXT } from '../../commands/raft/gateway.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { Client, lacksUsers, Starting, sleep, Unreachable } from '../connection.ts';
 import { type Login, nodeLoginOf } from '../login.ts';
@@ -30,7 +31,7 @@ export class Nodes {
     return this.tools.world.clock.monotonic();
   }
 
-  /** Error replies are values, except those about the login. */
+  /** Error replies are values, except those about the login, and a gateway's refusal. */
   async call(address: string, words: readonly string[], limitMs: number = ASK_MS): Promise<Reply> {
     const kept = this.#clients.get(address);
     const opening = kept ?? this.#open(address);
@@ -47,7 +48,8 @@ export class Nodes {
       if (isError(reply) && reply.text.startsWith(USERS_LOADING_TEXT)) throw lacksUsers(address);
       if (!client.isOpen) this.#forget(address, opening);
       const isLogin = isError(reply) && /^(NOAUTH|NOPERM|DENIED)/.test(reply.text);
-      return isLogin ? client.believe(reply) : reply;
+      const isGateway = isError(reply) && reply.text.startsWith(IS_GATEWAY_TEXT);
+      return isLogin || isGateway ? client.believe(reply) : reply;
     } catch (error) {
       if (!(error instanceof Unreachable)) throw error;
       this.#forget(address, opening);

@@ -1,6 +1,9 @@
 import type { LocalCommand } from '../command.ts';
 import { raftCommand } from './facts.ts';
 
+/** A gateway begins its refusal of a node's command with these words. balsa-admin looks for them. */
+export const IS_GATEWAY_TEXT = 'ERR this is a gateway';
+
 export const raftGateway: LocalCommand = raftCommand({
   name: 'raft.gateway',
   level: 5,

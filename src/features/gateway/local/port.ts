@@ -2,6 +2,7 @@ import type { Command, LocalCommand, LocalContext } from '../../../commands/comm
 import { arityError, type CommandTable } from '../../../commands/command-table.ts';
 import { DEFERRED, Deferred, type LocalSession, Postponed } from '../../../commands/local.ts';
 import type { Renames } from '../../../commands/policy/renames.ts';
+import { IS_GATEWAY_TEXT } from '../../../commands/raft/gateway.ts';
 import type { Args } from '../../../resp/args.ts';
 import { ErrorReply, isError, NO_REPLY, OK, type Reply } from '../../../resp/reply.ts';
 import type { Core } from '../../../server/feature.ts';
@@ -81,7 +82,7 @@ export class GatewayPort implements PortHandler {
     if (flags.includes('denyoom') && (session as Session).transaction !== null)
       return this.#parts.memoryRefusal();
     if (kind !== 'local' || !OF_NODES.test(name)) return null;
-    return new ErrorReply(`ERR this is a gateway, which cannot run '${name}'. Send it to a node`);
+    return new ErrorReply(`${IS_GATEWAY_TEXT}, which cannot run '${name}'. Send it to a node`);
   }
 
   #run(command: LocalCommand, context: LocalContext, args: Args): Reply | Deferred {
