@@ -2,6 +2,7 @@
 import { FOURTH_LEVEL, SECOND_LEVEL } from '../base/feature-level.ts';
 import type { Ownership } from '../base/ownership.ts';
 import type { Config } from './config.ts';
+import { gatewayWarnings } from './gateway/parameters.ts';
 
 /** Matches an absolute path, or one that goes up, on any platform. */
 const LEAVES_DIR = /^([a-z]:)?[\\/]|(^|[\\/])\.\.[\\/]/i;
@@ -19,11 +20,19 @@ export function hasTemporaryData({ owner, settings }: Config): boolean {
 
 /** Returns why `start()` cannot give a working server with this configuration. */
 export function ownedProblems(config: Config, owner: Ownership): string[] {
+  if (config.settings.gateway !== '') return ofGateway(config, owner);
   return [
     ...ofAnyServer(config, owner),
     ...(owner.groups.flat().length > 1 ? ofSeveralNodes(config) : ofOneNode(config, owner)),
     ...(owner.groups.length > 1 ? ofSeveralGroups(config) : []),
   ].filter((problem) => problem !== false);
+}
+
+function ofGateway(config: Config, { options }: Ownership): string[] {
+  if (!options.includes('gateway'))
+    return ['An included file cannot make the server a gateway. Pass gateway to start() itself'];
+  // The caller would not see a warning.
+  return gatewayWarnings(config, options);
 }
 
 type Findings = (string | false)[];

@@ -12,6 +12,11 @@ export interface ServerParameters {
   readonly dir?: string | undefined;
   /** The port of `url`; by default a free one. With `tls-port`, 0 allows TLS only. */
   readonly port?: Port | undefined;
+  /**
+   * Starts a gateway of the cluster that has these nodes, each as `host:port`. It has no data, and hides the
+   * death of any minority from its clients. It logs in with `masteruser` and `masterauth`, or `requirepass`.
+   */
+  readonly gateway?: string | readonly string[] | undefined;
   /** Configuration files to read first. Their `dir` and their ports do not apply. */
   readonly include?: string | readonly string[] | undefined;
   /** ACL users, each as in redis.conf: `'alice on >secret ~* +@all'`. */
@@ -39,8 +44,9 @@ export interface Server {
   readonly host: string;
   /** The port of {@link url}. */
   readonly port: number;
-  /** The absolute path of the data directory. */
+  /** The absolute path of the data directory. It is empty for a gateway. */
   readonly dir: string;
+  /** A gateway lists its own process here. It refuses {@link leader} and {@link advanceTime}. */
   readonly nodes: readonly ServerNode[];
   /** The node that leads this group, by default group 0. During an election it waits for the winner. */
   leader(group?: number): Promise<ServerNode>;

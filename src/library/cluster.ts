@@ -18,7 +18,8 @@ const MAX_TIME_OFFSET: number = 36_525 * 86_400_000;
 
 /** The processes, ports and data of one `start()`. */
 export class Cluster {
-  readonly folder: DataFolder;
+  /** A gateway has none. */
+  readonly folder: DataFolder | null;
   readonly #plan: Plan;
   /** The host may change its working directory before a restart. */
   readonly #cwd: string = workingDirectory();
@@ -37,8 +38,12 @@ export class Cluster {
 
   constructor(plan: Plan) {
     this.#plan = plan;
-    this.folder = new DataFolder(plan.dir, plan);
-    this.#janitor = this.folder.isTemporary ? new Janitor(this.folder.path) : null;
+    this.folder = plan.isGateway ? null : new DataFolder(plan.dir, plan);
+    this.#janitor = this.folder?.isTemporary ? new Janitor(this.folder.path) : null;
+  }
+
+  get dir(): string {
+    return this.folder?.path ?? '';
   }
 
   get nodes(): readonly ServerNode[] {
@@ -59,27 +64,33 @@ export class Cluster {
       const port = typeof given === 'number' ? given : await this.#ports.take();
       this.#balancer = new BalancerProcess(port, () => this.#changed());
     }
-    for (const [i, dir] of this.folder.nodes.entries())
+    for (const [i, dir] of (this.folder?.nodes ?? ['']).entries())
       this.#add(dir, all[i] ?? {}, Math.floor(i / plan.nodes));
     const processes = this.#members.map((member) => this.#launch(member));
     let isLinking = false;
-    await this.#until('the server to start', () => {
-      for (const { failure } of processes) if (failure !== null) throw failure;
-      if (!processes.every(({ access, role }) => access !== null && role.isMember))
-        return undefined;
-      if (!isLinking) for (const process of processes) process.link();
-      isLinking = true;
-      if (!processes.every(({ role }) => role.serves && role.isPrepared)) return undefined;
-      if (this.#access?.mayAdvanceTime !== true) return true;
-      // An earlier program may have ended when only some groups had advanced their time.
-      this.#timeOffset = Math.max(...processes.map(({ role }) => role.timeOffset));
-      return this.#spreadTime() || undefined;
-    });
-    this.folder.markFormed();
+    await this.#until(
+      plan.isGateway ? 'the gateway to reach its cluster' : 'the server to start',
+      () => {
+        for (const { failure } of processes) if (failure !== null) throw failure;
+        // A gateway opens its port only once it can serve.
+        if (plan.isGateway) return this.#access !== null || undefined;
+        if (!processes.every(({ access, role }) => access !== null && role.isMember))
+          return undefined;
+        if (!isLinking) for (const process of processes) process.link();
+        isLinking = true;
+        if (!processes.every(({ role }) => role.serves && role.isPrepared)) return undefined;
+        if (this.#access?.mayAdvanceTime !== true) return true;
+        // An earlier program may have ended when only some groups had advanced their time.
+        this.#timeOffset = Math.max(...processes.map(({ role }) => role.timeOffset));
+        return this.#spreadTime() || undefined;
+      },
+    );
+    this.folder?.markFormed();
   }
 
   leader(group = 0): Promise<ServerNode> {
     return this.#until('a leader', () => {
+      this.#requireNodes('leader()');
       const { groups } = this.#plan;
       if (!Number.isInteger(group) || group < 0 || group >= groups)
         throw badArgument(`leader() takes a group from 0 to ${groups - 1}`, group);
@@ -91,6 +102,7 @@ export class Cluster {
   }
 
   async advanceTime(milliseconds: number): Promise<void> {
+    this.#requireNodes('advanceTime()');
     if (this.#access?.mayAdvanceTime !== true)
       throw new Failure(
         'NOT_ALLOWED',
@@ -125,6 +137,14 @@ export class Cluster {
     });
   }
 
+  #requireNodes(method: string): void {
+    if (this.#plan.isGateway)
+      throw new Failure(
+        'NOT_ALLOWED',
+        `${method} is not for a gateway, whose nodes run elsewhere. Call it on the server that has started them`,
+      );
+  }
+
   /** The caller cannot await a blocking command before an advance, so this waits until the nodes have it. */
   async #flush(): Promise<void> {
     await Promise.all(this.#addresses.map((_, group) => this.leader(group)));
@@ -154,7 +174,7 @@ export class Cluster {
   async #end(): Promise<void> {
     await Promise.all(this.#members.map(({ process }) => process?.stop()));
     try {
-      this.folder.removeIfTemporary();
+      this.folder?.removeIfTemporary();
     } finally {
       await Promise.all([this.#balancer?.stop(), this.#janitor?.dismiss()]);
       this.#ports.release();
@@ -162,7 +182,7 @@ export class Cluster {
   }
 
   #add(dir: string, ports: Ports, group: number): void {
-    const server = { dir: this.folder.path, groups: this.#addresses, group };
+    const server = { dir: this.dir, groups: this.#addresses, group };
     const args = commandLine(this.#plan, dir, ports, server);
     const endpoint = (): Endpoint => this.#endpointAt(ports[this.#plan.urlPort] ?? 0);
     const restart = (member: Member): Promise<void> => this.#restart(member);
@@ -176,9 +196,9 @@ export class Cluster {
       args: member.args,
       owner: {
         options: [...this.#plan.parameters.keys()],
-        dir: this.folder.path,
-        isTemporary: this.folder.isTemporary,
-        isNew: this.folder.isNew && member.process === null,
+        dir: this.dir,
+        isTemporary: this.folder?.isTemporary === true,
+        isNew: this.folder?.isNew === true && member.process === null,
         groups: this.#addresses,
         group: member.handle.group,
         isRestart: member.process !== null,
@@ -200,7 +220,8 @@ export class Cluster {
     const timeOffset = this.#timeOffset;
     await this.#until('the node to restart', () => {
       if (next?.failure) throw next.failure;
-      const isBack = next?.role.serves === true && next.role.timeOffset >= timeOffset;
+      const isBack =
+        this.#plan.isGateway || (next?.role.serves === true && next.role.timeOffset >= timeOffset);
       return (next?.access && (isBack || !this.#hasMajority(member.handle.group))) || undefined;
     });
   }

@@ -54,10 +54,10 @@ export function commandLine(
 ): string[] {
   // Later lines win.
   const lines = new Map<string, Value>([['include', []], ...plan.parameters]);
-  lines.set('standalone', 'yes').set('dir', dir);
+  if (!plan.isGateway) lines.set('standalone', 'yes').set('dir', dir);
   if (plan.log !== undefined && !lines.has('logfile')) lines.set('logfile', '');
   for (const name of PORT_NAMES) lines.set(name, String(own[name] ?? 0));
-  lines.set('raft.standalone-port', String(own[plan.urlPort]));
+  if (!plan.isGateway) lines.set('raft.standalone-port', String(own[plan.urlPort]));
   if (plan.groups * plan.nodes > 1) {
     for (const [name, value] of UNSET) lines.set(name, value);
     const peers = server.groups[server.group]?.map((address) => addressText(address)) ?? [];
@@ -68,7 +68,8 @@ export function commandLine(
     if (!lines.has('cluster-enabled')) lines.set('cluster-enabled', 'yes');
   }
   // Included files are looked up in the `dir` that precedes them.
-  return [['dir', server.dir] as const, ...plan.defaults, ...lines].flatMap(([name, value]) => {
+  const first = plan.isGateway ? [] : [['dir', server.dir] as const];
+  return [...first, ...plan.defaults, ...lines].flatMap(([name, value]) => {
     const values = [value].flat();
     if (LINES.includes(name)) return values.map((line) => `--${name} ${line}`);
     const joined = name === 'include' ? values : [values.join(' ')];

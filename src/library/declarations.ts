@@ -2,8 +2,8 @@ import type { Parameter } from '../config/parameter.ts';
 import { namesOf, PARAMETERS } from '../config/parameters.ts';
 import { PORT_NAMES } from './options.ts';
 
-/** `api.ts` declares the first two itself; `start()` refuses to change the others. */
-const NOT_LISTED = ['dir', 'port', 'standalone', 'daemonize'];
+/** `api.ts` declares the first three itself; `start()` refuses to change the others. */
+const NOT_LISTED = ['dir', 'port', 'gateway', 'standalone', 'daemonize'];
 
 /**
  * The declaration file of the package's main export. `api` and `start` are the compiler's declarations of

@@ -50,6 +50,8 @@ export type Value = string | readonly string[];
 
 /** The options of `start()`, checked as far as the server does not check them itself. */
 export interface Plan {
+  /** The one process is a gateway of a cluster that runs elsewhere. */
+  readonly isGateway: boolean;
   readonly groups: number;
   /** How many nodes each group has. */
   readonly nodes: number;
@@ -84,16 +86,10 @@ export function readOptions(options: StartOptions): Plan {
   if (dir !== undefined && (typeof dir !== 'string' || dir === ''))
     throw bad('dir must be a path. Leave it out for temporary data');
   if (log !== undefined && typeof log !== 'function') throw bad('log must be a function');
-  const parameters = new Map<string, Value>();
-  for (const [name, value] of Object.entries(others)) {
-    if (value === undefined) continue;
-    const meant = MISTAKEN_NAMES.get(name);
-    if (meant !== undefined) throw bad(`Unknown option '${name}'. Use ${meant}`);
-    if (!/^[a-z][a-z0-9._-]*$/.test(name))
-      throw bad(`Unknown option '${name}'. Parameters are in lower case, as in 'maxmemory-policy'`);
-    parameters.set(name, Array.isArray(value) ? value.map(textOf(name)) : textOf(name)(value));
-  }
+  const parameters = readParameters(others);
   checkFixed(parameters);
+  const isGateway = parameters.has('gateway');
+  if (isGateway) checkGateway(options, parameters);
   for (const name of LINES)
     if ([parameters.get(name) ?? []].flat().some((line) => splitLine(line) === null))
       throw bad(`${name} has unbalanced quotes. Write it as a line of redis.conf`);
@@ -109,9 +105,10 @@ export function readOptions(options: StartOptions): Plan {
   // Groups log in to each other all the time, also after a client has changed the users.
   if (groups > 1 || (nodes > 1 && OTHER_LOGINS.some((name) => parameters.has(name))))
     defaults.set('raft.cluster-password', randomUUID());
-  if (!mayBeKnown({ parameters, ports, dir }))
+  if (!isGateway && !mayBeKnown({ parameters, ports, dir }))
     defaults.set('raft.founding-delay', '0').set('raft.address-change-delay', '0');
   return {
+    isGateway,
     groups,
     nodes,
     dir,
@@ -124,6 +121,19 @@ export function readOptions(options: StartOptions): Plan {
   };
 }
 
+function readParameters(options: object): Map<string, Value> {
+  const parameters = new Map<string, Value>();
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined) continue;
+    const meant = MISTAKEN_NAMES.get(name);
+    if (meant !== undefined) throw bad(`Unknown option '${name}'. Use ${meant}`);
+    if (!/^[a-z][a-z0-9._-]*$/.test(name))
+      throw bad(`Unknown option '${name}'. Parameters are in lower case, as in 'maxmemory-policy'`);
+    parameters.set(name, Array.isArray(value) ? value.map(textOf(name)) : textOf(name)(value));
+  }
+  return parameters;
+}
+
 function checkFixed(parameters: ReadonlyMap<string, Value>): void {
   if ((parameters.get('standalone') ?? 'yes') !== 'yes')
     throw bad('standalone cannot be turned off: url is a standalone port');
@@ -133,6 +143,17 @@ function checkFixed(parameters: ReadonlyMap<string, Value>): void {
     throw bad('daemonize cannot be turned on: the server ends with this program. Use balsa-server');
   if (['systemd', 'upstart'].includes(String(parameters.get('supervised'))))
     throw bad('supervised cannot be set: this program supervises the nodes. Use balsa-server');
+}
+
+function checkGateway(options: StartOptions, parameters: ReadonlyMap<string, Value>): void {
+  // To the server an empty list means that it is a node, with a new and empty dataset.
+  if (!/[^\s,]/.test(String(parameters.get('gateway'))))
+    throw bad("gateway needs the address of a node, as in { gateway: ['10.0.0.1:5001'] }");
+  for (const name of ['dir', 'nodes', 'groups'] as const)
+    if (options[name] !== undefined)
+      throw bad(
+        `${name} cannot be set for a gateway, which is one process without data. Leave it out`,
+      );
 }
 
 function checkShared(parameters: ReadonlyMap<string, Value>, groups: number): void {

@@ -77,12 +77,14 @@ export function gatewayProblems(config: Config): string[] {
   return problems;
 }
 
-/** Returns a log line for each setting that only a node uses. */
-export function gatewayWarnings(config: Config): string[] {
+/** Returns a log line for each setting that only a node uses, among all or among those of `names`. */
+export function gatewayWarnings(config: Config, names?: readonly string[]): string[] {
   // A gateway is like a standalone server anyway.
   const isUsed = (name: string): boolean =>
     name === 'standalone' || isOwnOfGateway(name) || FROM_CLUSTER.includes(name);
+  const isRefused = (name: string): boolean => [...REFUSED.keys()].some((one) => one.test(name));
   return chosenNames(config)
+    .filter((name) => names?.includes(name) !== false && !isRefused(name))
     .filter(
       (name) => !isUsed(name) && !(name === 'protected-mode' && config.settings.protectedMode),
     )

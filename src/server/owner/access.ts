@@ -1,5 +1,6 @@
-import { isWildcard } from '../../config/address.ts';
+import { isWildcard, peerCredentials } from '../../config/address.ts';
 import type { Config } from '../../config/config.ts';
+import type { Settings } from '../../config/settings.ts';
 import { splitLine } from '../../config/words.ts';
 import { readBytes } from '../../world/rewrite-file.ts';
 import type { Access } from '../../world/service/owner.ts';
@@ -21,8 +22,14 @@ export function accessOf({ settings, userLines }: Config, files: Files): Access 
     bind,
     mayAdvanceTime: settings.enableAdvanceTime,
     host: isWildcard(first) ? '::1' : first,
-    password: password ?? settings.requirepass,
+    password: password ?? (settings.requirepass || passwordOfGateway(settings)),
   };
+}
+
+/** A gateway knows the default user's password if it logs in as that user. */
+function passwordOfGateway(settings: Settings): string {
+  const { user, password } = peerCredentials(settings);
+  return settings.gateway !== '' && user === 'default' ? password : '';
 }
 
 function linesOf(files: Files, path: string): string[] {

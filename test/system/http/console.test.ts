@@ -1,5 +1,6 @@
 import type { Page } from 'playwright-core';
 import t from 'tap';
+import { start } from '../../../src/library/start.ts';
 import { launchFor } from '../../support/launch.ts';
 import { freePort, type RealNode } from '../../support/real-cluster.ts';
 import { skipWithout } from '../../support/redis-tools.ts';
@@ -119,6 +120,19 @@ t.test('the console', NEEDS_BROWSER, async (t) => {
       await third.call('REPLICAOF', 'NO', 'ONE');
     },
   );
+
+  await t.test('it lists a gateway while that runs', async (t) => {
+    await open(page, 'Overview');
+    await using gateway = await start({ gateway: addressOf(first), requirepass: PASSWORD });
+    await see(page, 'gateways', '1 gateway');
+    const table = page.getByRole('table', { name: 'Gateways' });
+    t.match(
+      await table.innerText(),
+      new RegExp(`127.0.0.1:${gateway.port}\\s+[\\d.]+\\s+default\\s+0`),
+    );
+    await gateway.stop();
+    await table.waitFor({ state: 'detached' });
+  });
 
   await t.test('it shows a new leader, a lost majority, and a lost node', async (t) => {
     await open(page, 'Overview');
