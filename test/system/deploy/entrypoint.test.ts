@@ -1,8 +1,8 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { run } from '../../support/redis-tools.ts';
-import { Stage, useImagePrograms } from './stage.ts';
+import { DEPLOY, Stage, useImagePrograms } from './stage.ts';
 
 useImagePrograms();
 
@@ -62,4 +62,37 @@ t.test('no password in the environment is ignored in silence', async (t) => {
   const foreign = ['REDIS_PASSWORD=a', 'balsa-entrypoint'];
   t.match((await start(...foreign)).error, /REDIS_PASSWORD .* no password/);
   t.notMatch((await start(...foreign, '--requirepass', 'a')).error, /REDIS_PASSWORD/);
+});
+
+t.test("a gateway logs in with the image's password, and asks its clients for it", async (t) => {
+  const stage = new Stage(t);
+  await stage.addHosts(['one', 'gateway']);
+  const image = [
+    'env',
+    '-u',
+    'BALSA_CLUSTER_PASSWORD',
+    'BALSA_PASSWORD=hidden',
+    'balsa-entrypoint',
+  ];
+  stage.start('one', image);
+  await stage.probe('/readyz', ['one']);
+  const gateway = stage.start('gateway', [...image, '--gateway', 'one:6379']);
+  await stage.probe('/readyz');
+  t.match(await gateway.call('INCR', 'a').catch((error) => ({ text: error.message })), {
+    text: /NOAUTH/,
+  });
+  gateway.password = 'hidden';
+  t.equal(await gateway.call('INCR', 'a'), 1);
+});
+
+t.test('the entrypoint marks the volume of a node, and not that of a gateway', async (t) => {
+  const { folder } = new Stage(t);
+  const [script, data] = ['entrypoint', 'data'].map((name) => path.join(folder, name));
+  const text = readFileSync(path.join(DEPLOY, 'docker/balsa-entrypoint'), 'utf8');
+  writeFileSync(script, text.replaceAll('/data', data));
+  mkdirSync(data);
+  t.match(await run('sh', [script, '--gateway', '127.0.0.1:1', '--port', 'none']), { code: 1 });
+  t.same(readdirSync(data), []);
+  await run('sh', [script, '--port', 'none']);
+  t.same(readdirSync(data), ['.standalone-default']);
 });

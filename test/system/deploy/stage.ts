@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Test } from 'tap';
 import {
@@ -79,9 +79,21 @@ export class Stage {
     return node;
   }
 
-  /** Waits until this probe succeeds on all hosts. */
-  async probe(target: string): Promise<void> {
-    for (const [host, { http }] of this.#ports) {
+  /** Starts a lone node with the user that a comment of `example` creates, and writes its password file. */
+  async startForGateway(host: string, example: string, passwordFile: string): Promise<RealNode> {
+    const node = this.start(host, ['balsa-server', '--standalone', '--requirepass', 'of-clients']);
+    node.password = 'of-clients';
+    await this.probe('/readyz', [host]);
+    await node.call(...(/ACL SETUSER .*/.exec(example)?.[0].split(' ') ?? []));
+    mkdirSync(path.dirname(this.localize(passwordFile)), { recursive: true });
+    writeFileSync(this.localize(passwordFile), 'PASSWORD\n');
+    return node;
+  }
+
+  /** Waits until this probe succeeds on these hosts, by default on all. */
+  async probe(target: string, hosts: Iterable<string> = this.#ports.keys()): Promise<void> {
+    for (const host of hosts) {
+      const { http } = this.#portsOf(host);
       const succeeds = async (): Promise<true> => {
         const response = await fetch(`http://127.0.0.1:${http}${target}`);
         if (!response.ok) throw new Error(await response.text());

@@ -44,3 +44,19 @@ t.test('the launch lines of the service and of an instance start a node', async 
     t.equal(await node.stop('SIGTERM'), 0);
   }
 });
+
+t.test('the unit of a gateway starts one, which logs in as its configuration says', async (t) => {
+  const stage = new Stage(t);
+  await stage.addHosts(['10.0.0.1', '10.0.0.2', '10.0.0.3', 'gateway']);
+  const conf = read('gateway.conf');
+  const node = await stage.startForGateway('10.0.0.2', conf, '/etc/balsa/gateway-password');
+  writeFileSync(stage.localize('/etc/balsa/gateway.conf'), stage.localize(conf));
+  const line = /^ExecStart=(.*)/m.exec(read('balsa-gateway.service'))?.[1] ?? '';
+  const gateway = stage.start('gateway', line.split(' '));
+  await stage.probe('/readyz', ['gateway']);
+  gateway.password = node.password;
+  t.equal(await gateway.call('INCR', 'a'), 1);
+  t.equal(await node.call('GET', 'a'), '1');
+  t.equal(await gateway.stop('SIGTERM'), 0);
+  t.same(readdirSync(gateway.dir), []);
+});
