@@ -160,6 +160,8 @@ export class Leaders implements LinkTargets, LinkWatcher {
 
   #takeState(group: string, text: string): void {
     const { map, mirror } = this.#parts;
+    // The link to a group that has left stays open for its last replies, and its map is out of date.
+    if (!map.groups.includes(group)) return;
     const state = readState(text);
     if (isError(state)) {
       this.links.linkTo(group).renew(state.text, this.#host.settings.raftElectionTimeout);

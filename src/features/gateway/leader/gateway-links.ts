@@ -10,6 +10,7 @@ import { Args } from '../../../resp/args.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import type { Core } from '../../../server/feature.ts';
+import type { ProxyServer } from '../../../server/proxy/server.ts';
 import type { Session } from '../../../server/session/session.ts';
 import type { GatewayStatus } from '../../../status/types.ts';
 import type { Groups } from '../../sharding/groups.ts';
@@ -69,24 +70,31 @@ export class GatewayLinks {
   /** Turns the connection into the link of a gateway. Returns why it cannot, or null. */
   accept(leader: Replica, session: Session, request: LinkRequest): ErrorReply | null {
     const { user } = session;
-    const earlier = this.#gateways.get(Number(request.origin));
-    if (earlier === undefined && this.#gateways.size >= MAX_GATEWAYS) return TOO_MANY;
+    const isKnown = this.#gateways.has(Number(request.origin));
+    if (!isKnown && this.#gateways.size >= MAX_GATEWAYS) return TOO_MANY;
     // The fence of the link follows this entry, so the gateway begins after it.
     this.#setPolicy(leader, true);
     const link = this.#groups.inbound.accept(session, {
       ...request,
       isAllowed: () => mayLink(this.#host.access.find(user)) && request.isAllowed(),
-      receive: (frame) => this.#receive(gateway, frame),
+      opened: (opened) => {
+        const gateway = this.#add(leader, opened, user);
+        return (frame) => this.#receive(gateway, frame);
+      },
     });
-    if (isError(link)) return link;
+    return isError(link) ? link : null;
+  }
+
+  /** From here on the link's commands are filtered, so this must precede the first of them. */
+  #add(leader: Replica, link: ProxyServer, user: string): LinkedGateway {
     const gateway = new LinkedGateway(this.#host, link, user);
     link.gateway = gateway;
-    earlier?.subscribers.clear();
+    this.#gateways.get(link.from)?.subscribers.clear();
     this.#stateSources = [];
     this.#refresh(leader);
     this.#gateways.set(link.from, gateway);
     gateway.send(FRAME_STATE, [], Buffer.from(this.#state, 'latin1'));
-    return null;
+    return gateway;
   }
 
   /** Called at the end of each turn, ahead of its replies. So a gateway hears of a change before them. */
@@ -132,8 +140,7 @@ export class GatewayLinks {
     else if (type === FRAME_SCRIPT_KEYS) this.#noteScript(wordsIn(body));
     else if (type === FRAME_SUBSCRIBERS) {
       const report = readSubscribers(frame);
-      if (report === null) gateway.link.close();
-      else gateway.subscribers.heard(report);
+      if (report === null || !gateway.subscribers.heard(report)) gateway.link.close();
     }
     this.#host.touch();
   }
@@ -157,8 +164,10 @@ export class GatewayLinks {
   #noteScript(words: readonly string[]): void {
     const keys = [];
     for (let i = 0; i + 1 < words.length; i += 2)
-      keys.push({ db: Number(words[i]) || 0, key: words[i + 1] ?? '' });
-    this.#groups.suggestions.note(keys, true);
+      keys.push({ db: Number(words[i]), key: words[i + 1] ?? '' });
+    const count = this.#host.node.replica?.keyspace.count ?? 0;
+    if (keys.every(({ db }) => db >>> 0 === db && db < count))
+      this.#groups.suggestions.note(keys, true);
   }
 
   #tick(replica: Replica): void {

@@ -1,6 +1,10 @@
 import type { Message } from '../../../keyspace/outbox.ts';
 import type { SubscriberReport } from '../../../replica/links/published.ts';
-import type { SubscriberCount, Subscriptions } from '../../../server/pubsub/subscriptions.ts';
+import {
+  KINDS,
+  type SubscriberCount,
+  type Subscriptions,
+} from '../../../server/pubsub/subscriptions.ts';
 
 /** On a leader: what the clients of one gateway have subscribed to. It adds them to the group's counts. */
 export class GatewaySubscribers {
@@ -12,9 +16,14 @@ export class GatewaySubscribers {
     this.#all = all;
   }
 
-  heard({ isWhole, counts }: SubscriberReport): void {
-    if (isWhole) this.clear();
-    for (const count of counts as readonly SubscriberCount[]) this.#set(count);
+  /** Returns false if the report is malformed. */
+  heard(report: SubscriberReport): boolean {
+    const counts = report.counts as readonly SubscriberCount[];
+    if (!counts.every(([kind, , count]) => KINDS.includes(kind) && count >>> 0 === count))
+      return false;
+    if (report.isWhole) this.clear();
+    for (const count of counts) this.#set(count);
+    return true;
   }
 
   clear(): void {

@@ -44,8 +44,8 @@ export interface LinkRequest {
   readonly isInDoubt?: boolean;
   /** Whether this node still answers for the group that the link has asked for. */
   readonly isAllowed: () => boolean;
-  /** Gets the frames that only gateways send. */
-  readonly receive?: (frame: Frame) => void;
+  /** Is called before the link reads any frame. It returns what gets the frames that only gateways send. */
+  readonly opened?: (link: ProxyServer) => (frame: Frame) => void;
 }
 
 interface Inbound extends Pick<LinkRequest, 'isAllowed'> {
@@ -108,10 +108,11 @@ export class InboundLinks {
       heardAt: this.#host.now(),
       settled: fence,
     };
+    const receive = request.opened?.(link);
     link.onOtherFrame = (frame) => {
       if (frame.type === FRAME_IDLE) this.#beginIdle(inbound);
       else if (frame.type === FRAME_WATCH) this.#changes.receive(link, frame);
-      else request.receive?.(frame);
+      else receive?.(frame);
     };
     this.#links.set(node, inbound);
     this.#opening.add(inbound);
