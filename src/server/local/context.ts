@@ -21,9 +21,6 @@ import { Transactions } from '../session/transactions.ts';
 import { AFTER_EARLIER_COMMANDS } from '../session/wait.ts';
 import type { LocalView } from './view.ts';
 
-const NOT_IN_TRANSACTION = new ErrorReply(
-  'ERR this user is not known yet, and a transaction cannot wait for that',
-);
 const NO_REPLY_OF_ITS_OWN = new ErrorReply('ERR command has no reply of its own');
 
 type Parts = Pick<Shared, 'statistics' | 'touch' | 'onBug'>;
@@ -155,7 +152,10 @@ export class ServerContext implements LocalContext {
 
   logInLater(login: NamedLogin, reply: (outcome: LoginOutcome) => Reply): Reply | Deferred {
     const { session } = this;
-    if (this.#isInside) return reply(NOT_IN_TRANSACTION);
+    if (this.#isInside)
+      return new Postponed((done) =>
+        this.node.access.logInLater(session, login, (outcome) => done(reply(outcome))),
+      );
     const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE);
     session.replies.enqueue(pending);
     pending.receiver = new LoginReceiver(session);
