@@ -128,7 +128,10 @@ async function serve(
     );
   }
   if (settings.gateway === '') await prepareNode(config, world, logger);
-  else findTlsFiles(config, settings.dir);
+  else {
+    config.supply('dir', toByteString(path.resolve(settings.dir)));
+    findTlsFiles(config, settings.dir);
+  }
   const exited = (code: number, why?: string): void => {
     if (why !== undefined) reportFailure('EXITED', why);
     tell({ kind: 'ends', code });

@@ -118,6 +118,24 @@ export class Config {
     this.#put(change);
   }
 
+  /** Puts another server's value into force, or returns why it cannot. It does not count as chosen. */
+  inherit(name: string, text: string): string | null {
+    const refusal =
+      findParameter(name)?.change === 'launch'
+        ? this.assign(name, text)
+        : (this.set([[name, text]], { initialized: true })?.text ?? null);
+    this.#chosen.delete(name);
+    return refusal;
+  }
+
+  /** Goes back to the default, as if no value had been given at launch. */
+  unset(name: string): void {
+    const parameter = findParameter(name);
+    assert(parameter !== undefined, 'only known parameters are unset');
+    this.#put({ parameter, reading: defaultReading(parameter) });
+    this.#chosen.delete(name);
+  }
+
   /** Whether a value was explicitly chosen for `name`. */
   isChosen(name: string): boolean {
     return this.#chosen.has(name.toLowerCase());

@@ -122,6 +122,9 @@ function run(argv: readonly string[], files: ConfigFiles, owner: Ownership | nul
   for (const option of options)
     if (!isDefaults(option)) applyAll(launching, reader.expand(option, ['']));
   const isGateway = config.settings.gateway !== '';
+  // An unset variable of a script must not turn a gateway into a node with data of its own.
+  if (!isGateway && config.isChosen('gateway'))
+    problems.addText('gateway is empty. Give it the addresses of nodes, or remove it');
   if (defaults.some(isStandalone) && !isGateway) implyStandalone(launching);
   applyRenames(launching.renames, config.renames, problems);
   config.userLines.push(

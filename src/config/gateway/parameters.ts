@@ -54,6 +54,11 @@ export function isOwnOfGateway(name: string): boolean {
   return OWN.test(name.toLowerCase());
 }
 
+export function isUsedByGateway(name: string): boolean {
+  // A gateway is like a standalone server anyway.
+  return name === 'standalone' || isOwnOfGateway(name) || FROM_CLUSTER.includes(name);
+}
+
 function chosenNames(config: Config): string[] {
   const changed = Object.values(PARAMETERS_BY_SETTING).filter((each) => config.differs(each));
   return changed.map(({ name }) => name);
@@ -77,16 +82,17 @@ export function gatewayProblems(config: Config): string[] {
   return problems;
 }
 
-/** Returns a log line for each setting that only a node uses, among all or among those of `names`. */
-export function gatewayWarnings(config: Config, names?: readonly string[]): string[] {
-  // A gateway is like a standalone server anyway.
-  const isUsed = (name: string): boolean =>
-    name === 'standalone' || isOwnOfGateway(name) || FROM_CLUSTER.includes(name);
+/** Lists the parameters that have been given a value, although only a node uses them. */
+export function unusedByGateway(config: Config): string[] {
   const isRefused = (name: string): boolean => [...REFUSED.keys()].some((one) => one.test(name));
   return chosenNames(config)
-    .filter((name) => names?.includes(name) !== false && !isRefused(name))
-    .filter(
-      (name) => !isUsed(name) && !(name === 'protected-mode' && config.settings.protectedMode),
-    )
+    .filter((name) => !isUsedByGateway(name) && !isRefused(name))
+    .filter((name) => !(name === 'protected-mode' && config.settings.protectedMode));
+}
+
+/** Returns a log line for each of them, or only for those among `names`. */
+export function gatewayWarnings(config: Config, names?: readonly string[]): string[] {
+  return unusedByGateway(config)
+    .filter((name) => names?.includes(name) !== false)
     .map((name) => `${name} has no effect on a gateway. Remove it, or set it on the nodes`);
 }

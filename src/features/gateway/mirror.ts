@@ -1,7 +1,6 @@
 import { type FeatureLevel, NEWEST_LEVEL } from '../../base/feature-level.ts';
 import { dropUser, keepRules, rulesOf, userNames } from '../../commands/acl/stored-users.ts';
-import { FROM_CLUSTER } from '../../config/gateway/parameters.ts';
-import { findParameter } from '../../config/parameters.ts';
+import { FROM_CLUSTER, unusedByGateway } from '../../config/gateway/parameters.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Core } from '../../server/feature.ts';
 import type { GroupState } from './protocol.ts';
@@ -12,8 +11,6 @@ type Parts = Pick<Core, 'config' | 'access' | 'clients' | 'logger'>;
 export class Mirror {
   readonly #host: Parts;
   readonly #keyspace: Keyspace;
-  /** The parameters for which the gateway was started with a value of its own. */
-  readonly #own: ReadonlySet<string>;
   /** By parameter: the cluster's value that was last put into force. */
   readonly #inForce: Map<string, string> = new Map();
   /** The digest of the users. It is empty until they have come. */
@@ -22,7 +19,8 @@ export class Mirror {
   constructor(host: Parts, keyspace: Keyspace) {
     this.#host = host;
     this.#keyspace = keyspace;
-    this.#own = new Set(FROM_CLUSTER.filter((name) => host.config.isChosen(name)));
+    // A gateway shares code with a node, which would obey a parameter such as maxmemory.
+    for (const name of unusedByGateway(host.config)) host.config.unset(name);
   }
 
   /** `words` are the body of a `FRAME_USERS`. */
@@ -43,14 +41,11 @@ export class Mirror {
     this.#keyspace.level = Math.min(level, NEWEST_LEVEL) as FeatureLevel;
     config.supply('databases', `${databases}`);
     for (const [name, value] of settings) {
-      if (!FROM_CLUSTER.includes(name) || this.#own.has(name)) continue;
+      if (!FROM_CLUSTER.includes(name) || config.isChosen(name)) continue;
       if (this.#inForce.get(name) === value) continue;
       this.#inForce.set(name, value);
-      const isFixed = findParameter(name)?.change === 'launch';
-      const refusal = isFixed
-        ? config.assign(name, value)
-        : config.set([[name, value]], { initialized: true })?.text;
-      if (refusal)
+      const refusal = config.inherit(name, value);
+      if (refusal !== null)
         logger.warning(
           `The cluster's ${name} does not hold on this gateway: ${refusal}. Upgrade it`,
         );

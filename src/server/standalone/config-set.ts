@@ -22,7 +22,7 @@ const NEEDS_LEVEL_3 = new ErrorReply(
 const FIXED = 'it is fixed on the standalone port: every write goes to the Raft log';
 const OF_ONE_NODE =
   "it belongs to one node. Send it to each node's main port, or after CLIENT CAPA balsa";
-const PASSWORD_HINT =
+export const PASSWORD_HINT =
   ', or set the password for all nodes: ACL SETUSER default resetpass >password';
 
 type Parts = Pick<Shared, 'world' | 'config' | 'settings' | 'node' | 'own' | 'now'>;

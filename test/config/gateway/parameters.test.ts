@@ -41,6 +41,7 @@ t.test('it warns of each setting that only a node uses, and of no other', async 
 
 t.test('bad addresses are refused', async (t) => {
   t.equal(launch(['--gateway', 'no-port'], () => '').kind, 'fatal');
+  t.match(launch(['--gateway', ''], () => '').lines.join(), /gateway is empty/);
 });
 
 t.test('what it takes from the cluster exists, and is neither a secret nor its own', async (t) => {

@@ -160,6 +160,24 @@ t.test("CONFIG concerns the cluster, but shows the gateway's own port", (t) => {
   t.end();
 });
 
+t.test("a gateway neither obeys a node's parameters, nor keeps the cluster's as its own", (t) => {
+  const { start, through, pass } = oneGroup(17);
+  const gateway = start(['--maxmemory', '1']);
+  const [client, operator] = [through(gateway), through(gateway)];
+  t.equal(client.call('SET', 'k', 1), 'OK');
+  t.match(client.call('CONFIG', 'SET', 'requirepass', 'x'), /ACL SETUSER default resetpass/);
+  operator.call('CLIENT', 'CAPA', 'balsa');
+  t.match(operator.call('CONFIG', 'SET', 'maxmemory', 1), /it has no effect on a gateway/);
+  t.equal(operator.call('CONFIG', 'SET', 'maxclients', 88), 'OK');
+  t.equal(client.call('CONFIG', 'SET', 'maxclients', 99, 'timeout', 900), 'OK');
+  pass(300);
+  t.match(gateway.server.settings, { maxclients: 88, timeout: 900 });
+  const file = gateway.server.config.rewrite('');
+  t.match(file, /^maxclients 88$/m);
+  t.notMatch(file, /timeout|maxmemory/);
+  t.end();
+});
+
 t.test('commands that need a node say so', (t) => {
   const { start, through } = oneGroup(7);
   const client = through(start());

@@ -222,3 +222,28 @@ t.test('requirepass is the login of both the gateway and its clients', (t) => {
   );
   t.end();
 });
+
+t.test("what the gateway's user may not have run has no effect on the gateway either", (t) => {
+  const { start, logIn, simulation } = secured(21);
+  const gateway = start(LOGIN);
+  const [boss, shop] = [logIn(gateway, 'boss'), logIn(gateway, 'shop')];
+  for (const line of ['CLIENT KILL USER shop', 'CLIENT PAUSE 3000 ALL', 'CONFIG RESETSTAT'])
+    t.match(boss.call(...line.split(' ')), /^-NOPERM The gateway's user/);
+  const before = simulation.now;
+  t.equal(shop.call('SET', 'shop:k', 1), 'OK');
+  t.ok(simulation.now - before < 1000);
+  t.match(boss.call('INFO', 'commandstats'), 'cmdstat_auth:calls=2');
+  t.end();
+});
+
+t.test('a transaction can log in', (t) => {
+  const { start, logIn } = secured(22);
+  const client = logIn(start(LOGIN), 'boss');
+  client.call('MULTI');
+  client.call('AUTH', 'shop', 'wrong');
+  client.call('AUTH', 'shop', 'of-shop');
+  client.call('ACL', 'WHOAMI');
+  t.match(client.call('EXEC'), [/WRONGPASS/, 'OK', 'shop']);
+  t.match(client.call('SET', 'k', 1), /^-NOPERM/);
+  t.end();
+});

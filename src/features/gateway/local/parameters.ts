@@ -1,11 +1,13 @@
 /** CONFIG concerns the cluster, but a leader's ports, files and logins would mislead a gateway's client. */
 import type { LocalContext } from '../../../commands/command.ts';
-import { setFailed } from '../../../config/config.ts';
-import { isOwnOfGateway } from '../../../config/gateway/parameters.ts';
+import { type Config, type NameAndValue, setFailed } from '../../../config/config.ts';
+import { isOwnOfGateway, isUsedByGateway } from '../../../config/gateway/parameters.ts';
 import { type ErrorReply, isError, MapReply, type Reply } from '../../../resp/reply.ts';
 import { listIn, textIn } from '../../../resp/reply-parts.ts';
+import { PASSWORD_HINT } from '../../../server/standalone/config-set.ts';
 
 const OF_GATEWAY = 'it belongs to this gateway. Send it after CLIENT CAPA balsa';
+const OF_NODES = 'it has no effect on a gateway. Send it without CLIENT CAPA balsa, or to a node';
 
 /** Puts the gateway's own values into a leader's reply to CONFIG GET. */
 export function withOwnParameters({ node, session }: LocalContext, reply: Reply): Reply {
@@ -32,7 +34,19 @@ export function withoutOwnParameters(
     const [name = '', value] = pair;
     const [own] = isOwnOfGateway(name) ? node.configGet(session, [name]) : [];
     if (own === undefined || value === undefined) kept.push(...pair);
-    else if (own[1] !== value) return setFailed(name, OF_GATEWAY);
+    else if (own[1] !== value)
+      return setFailed(name, OF_GATEWAY + (/^requirepass$/i.test(name) ? PASSWORD_HINT : ''));
   }
   return kept;
+}
+
+/** Runs a CONFIG SET for the gateway itself. */
+export function setOnGateway(config: Config, pairs: readonly NameAndValue[]): ErrorReply | null {
+  const state = { initialized: true };
+  const changes = config.preview(pairs, state);
+  if (isError(changes)) return changes;
+  const unused = changes.find(
+    ([name, text]) => !isUsedByGateway(name) && config.get([name])[0]?.[1] !== text,
+  );
+  return unused === undefined ? config.set(pairs, state) : setFailed(unused[0], OF_NODES);
 }

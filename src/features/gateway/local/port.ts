@@ -1,8 +1,10 @@
+import { DEFAULT_USER, findUser } from '../../../commands/acl/stored-users.ts';
 import type { Command, LocalCommand, LocalContext } from '../../../commands/command.ts';
 import { arityError, type CommandTable } from '../../../commands/command-table.ts';
 import { DEFERRED, Deferred, type LocalSession, Postponed } from '../../../commands/local.ts';
 import type { Renames } from '../../../commands/policy/renames.ts';
 import { IS_GATEWAY_TEXT } from '../../../commands/raft/gateway.ts';
+import type { NameAndValue } from '../../../config/config.ts';
 import type { Args } from '../../../resp/args.ts';
 import { ErrorReply, isError, NO_REPLY, OK, type Reply } from '../../../resp/reply.ts';
 import type { Core } from '../../../server/feature.ts';
@@ -14,9 +16,10 @@ import { LeaderEffects } from '../../../server/standalone/leader-effects.ts';
 import { joined, namesOwnClient, OF_GATEWAYS } from '../../../server/standalone/spread-commands.ts';
 import { StandaloneView } from '../../../server/standalone/view.ts';
 import type { Done } from '../../sharding/host.ts';
+import { refusalFor } from '../leader/permissions.ts';
 import { isRelayed } from '../protocol.ts';
 import type { GatewayInfo } from './info.ts';
-import { withOwnParameters, withoutOwnParameters } from './parameters.ts';
+import { setOnGateway, withOwnParameters, withoutOwnParameters } from './parameters.ts';
 import type { Relay } from './relay.ts';
 
 /** These need a node's log, files or links. */
@@ -62,10 +65,7 @@ export class GatewayPort implements PortHandler {
     this.#parts = parts;
     this.table = host.table;
     this.#effects = new LeaderEffects(host, host.standalone.nodes);
-    const configSet = {
-      run: (pairs: Parameters<Core['config']['set']>[0]) =>
-        host.config.set(pairs, { initialized: true }),
-    };
+    const configSet = { run: (pairs: readonly NameAndValue[]) => setOnGateway(host.config, pairs) };
     const view = new StandaloneView(host, configSet, this.#effects, parts.waits);
     this.#services = new LocalServices(host, host.table, view, (command, context, args) =>
       this.#run(command, context, args),
@@ -110,9 +110,19 @@ export class GatewayPort implements PortHandler {
     const ask = (done: Done): void => relay.forClient(session, command, words, done);
     if (name === 'config|set' && words.length === 2) return OK;
     if (ALSO_HERE.has(name))
-      return joined(runHere(kept), name, (done) => ask((reply) => done([reply])));
+      return (
+        this.#leadersRefusal(context, command, kept) ??
+        joined(runHere(kept), name, (done) => ask((reply) => done([reply])))
+      );
     if (name !== 'config|get') return new Postponed(ask);
     return new Postponed((done) => ask((reply) => done(withOwnParameters(context, reply))));
+  }
+
+  /** A command that the leader is going to refuse must have no effect here either. */
+  #leadersRefusal({ node }: LocalContext, command: LocalCommand, args: Args): ErrorReply | null {
+    const name = this.#host.settings.masteruser || DEFAULT_USER;
+    const user = findUser(node.users.keyspace, name, this.table);
+    return refusalFor(this.table, { name, user }, command, args);
   }
 
   /** The confirmations stay behind a placeholder until no message can be missed any more. */
