@@ -15,8 +15,8 @@ import { cpuSeconds, residentBytes } from './kit/usage.ts';
 
 /**
  * Clients of a gateway beside clients of a follower's standalone port, alternately on one three-node cluster
- * with fsync: 50 clients, 64-byte values, 100 k keys. Prints the median ratio of their rates, the CPU time per
- * request of all servers, and the p99 of the first round. Then it measures the idle gateway. ROUNDS=n.
+ * with fsync: 50 clients, 64-byte values, 100 k keys. Prints the median ratio of their rates, the CPU time
+ * per request of all servers, and the p99 of the first round. Then it measures the idle gateway. ROUNDS=n.
  */
 const LOADS: readonly (Benchmark & { readonly name: string })[] = [
   { name: 'SET', test: 'set', clients: 50, pipeline: 1, requests: 40_000 },

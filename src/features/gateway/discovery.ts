@@ -3,6 +3,7 @@ import { request } from '../../client/connection.ts';
 import { ConnectionError, isTransient } from '../../client/errors.ts';
 import { fanOut } from '../../client/fan-out.ts';
 import type { HostPort } from '../../commands/local.ts';
+import { IS_GATEWAY_TEXT } from '../../commands/raft/gateway.ts';
 import { parsePeers } from '../../config/formats.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
 import { textIn } from '../../resp/reply-parts.ts';
@@ -35,6 +36,7 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
     'It is no node of balsa 0.5 or later. Upgrade the cluster, or correct the address',
   ],
   [/^NOCLUSTER/, 'Form the cluster first'],
+  [/ECONNREFUSED/, 'Start that node, or correct the address'],
   [
     /^(connection closed|invalid reply|.*(ECONNRESET|SSL|TLS|certificate))/,
     'Check tls-cluster and the certificates',
@@ -99,7 +101,9 @@ function withoutOlderGroups(result: Directory | ErrorReply): Directory | ErrorRe
 function failureOf(address: HostPort, error: ErrorReply): Failure {
   const remedy = REMEDIES.find(([pattern]) => pattern.test(error.text))?.[1];
   // A server that does not know a command quotes its arguments, which say nothing here.
-  const reason = error.text.replace(/, with args .*|\.$/s, '');
+  const reason = error.text.startsWith(IS_GATEWAY_TEXT)
+    ? 'it is a gateway. Give the addresses of nodes'
+    : error.text.replace(/, with args .*|\.$/s, '');
   const text = `${addressText(address)}: ${reason}${remedy === undefined ? '' : `. ${remedy}`}`;
   if (error instanceof ConnectionError) return { text, kind: 'silent' };
   return { text, kind: isTransient(error) ? 'passing' : 'lasting' };
