@@ -61,11 +61,19 @@ export class Lifecycle implements ServerEnd {
     );
   }
 
-  /** Opens the features one by one, and then the server. `ready` gets why it cannot run, or null. */
-  start(ready: Ready, [feature, ...others]: readonly Feature[] = this.#host.features): void {
+  /** `ready` gets why the server cannot run, or null. */
+  start(ready: Ready): void {
+    // The certificates come first, because a feature may connect to other servers while it opens.
+    const problem = useCertificates(this.#host, this.#host.settings);
+    if (problem === null) this.#open(this.#host.features, ready);
+    else ready(new ConfigError(problem));
+  }
+
+  /** Opens the features one by one, and then the server. */
+  #open([feature, ...others]: readonly Feature[], ready: Ready): void {
     if (feature === undefined) this.#listen(ready);
-    else if (feature.open === undefined) this.start(ready, others);
-    else feature.open((error) => (error === null ? this.start(ready, others) : ready(error)));
+    else if (feature.open === undefined) this.#open(others, ready);
+    else feature.open((error) => (error === null ? this.#open(others, ready) : ready(error)));
   }
 
   /** Reads the users, listens, then opens what is on disk. */

@@ -6,7 +6,6 @@ import { ReplyWriter } from '../resp/encoder.ts';
 import { ErrorReply } from '../resp/reply.ts';
 import type { Listener, Socket, SocketEvents } from '../world/world.ts';
 import type { Access } from './access/access.ts';
-import { useCertificates } from './encryption.ts';
 import { MAX_CLIENTS } from './errors.ts';
 import type { Shared } from './node/shared.ts';
 import { type ClientPort, Connection, type ConnectionHost } from './session/connection.ts';
@@ -60,11 +59,6 @@ export class Listeners {
     }
     const addresses = settings.bind.length === 0 ? ['*'] : settings.bind;
     if (listensBeyondLoopback(settings)) this.#warnIfOpen();
-    const problem = useCertificates(this.#server, settings);
-    if (problem !== null) {
-      ready(new ConfigError(problem));
-      return;
-    }
     const { port, tlsPort, raftStandalonePort } = settings;
     if (port === 0 && tlsPort === 0 && settings.unixsocket === '') {
       ready(new Error('port and tls-port are both 0: set one of them, or unixsocket'));

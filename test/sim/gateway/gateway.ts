@@ -15,7 +15,8 @@ function withNeighbours(world, address: string) {
   network.listen = (place, events) => {
     if (place.host !== '127.0.0.1') return listen(place, events);
     const accepted = (socket) => {
-      socket.ends = { ...socket.ends, remote: { ...socket.ends.remote, host: '127.0.0.1' } };
+      const raw = socket.raw ?? socket;
+      raw.ends = { ...raw.ends, remote: { ...raw.ends.remote, host: '127.0.0.1' } };
       return events.accepted(socket);
     };
     return listen({ ...place, host: address }, { ...events, accepted });

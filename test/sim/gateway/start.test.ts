@@ -1,0 +1,28 @@
+/** What a gateway needs before its port opens. */
+import t from 'tap';
+import { bootGateway, oneGroup } from './gateway.ts';
+
+function tlsWords(name: string): string[] {
+  return [
+    ...['--tls-cluster', 'yes', '--tls-ca-cert-file', 'ca/ca.crt'],
+    ...['--tls-cert-file', `ca/${name}.crt`, '--tls-key-file', `ca/${name}.key`],
+  ];
+}
+
+t.test('a gateway has its certificates for its first connection to the cluster', (t) => {
+  const { start, through } = oneGroup(1, tlsWords('node'));
+  t.equal(through(start(tlsWords('gateway'))).call('INCR', 'n'), 1);
+  t.end();
+});
+
+t.test('a gateway that lacks a certificate says so without waiting for the cluster', (t) => {
+  const { simulation, cluster, pass } = oneGroup(2, tlsWords('node'));
+  try {
+    bootGateway(simulation, cluster.nodes, ['--tls-cluster', 'yes']);
+    pass(100);
+    t.fail('it still waits');
+  } catch (error) {
+    t.match(String(error.cause ?? error), /tls-cluster needs tls-ca-cert-file/);
+  }
+  t.end();
+});
