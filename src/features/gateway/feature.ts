@@ -12,7 +12,6 @@ export function gateway(core: Core): Feature {
     routing: self.routing,
     info: { gateway: () => self.infoFields() },
     open: (ready) => self.open(ready),
-    settingsProblem: (settings) => self.settingsProblem(settings),
     services: { gateway: self, logins: self.logins },
   };
 }

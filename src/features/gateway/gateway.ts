@@ -1,7 +1,7 @@
 import { fail } from '../../base/assert.ts';
 import type { DataCommand } from '../../commands/command.ts';
 import { slotOfCommand } from '../../commands/slots/slot-of.ts';
-import type { Settings } from '../../config/settings.ts';
+import { ConfigError } from '../../config/directives.ts';
 import type { Frame } from '../../replica/links/frame.ts';
 import { readNumbers } from '../../replica/links/packed-numbers.ts';
 import type { Args } from '../../resp/args.ts';
@@ -161,15 +161,19 @@ export class Gateway implements GatewayService {
       this.#leaders.links.tick();
       return this.#leaders.failures();
     };
-    this.#start = new Start(this.#host, { discovery: this.#discovery, keepLinks }, ready);
+    this.#start = new Start(this.#host, { discovery: this.#discovery, keepLinks }, (error) =>
+      ready(error ?? this.#bindProblem()),
+    );
   }
 
-  settingsProblem(settings: Settings): string | null {
-    const needsLogin = !this.#host.access.isOpen || settings.requirepass !== '';
+  /** This needs the users. If the cluster loses its password later, protected mode keeps strangers out. */
+  #bindProblem(): ConfigError | null {
+    const { access, settings } = this.#host;
+    const needsLogin = !access.isOpen || settings.requirepass !== '';
     if (needsLogin || !listensBeyondLoopback(settings)) return null;
-    return (
+    return new ConfigError(
       `bind ${settings.bind.join(' ')} would let other machines in, and the cluster's default user has no ` +
-      'password. Use bind 127.0.0.1, or set a password'
+        'password. Use bind 127.0.0.1, or set a password',
     );
   }
 

@@ -1,6 +1,6 @@
 /** What a gateway needs before its port opens. */
 import t from 'tap';
-import { bootGateway, oneGroup } from './gateway.ts';
+import { bootGateway, logOf, oneGroup } from './gateway.ts';
 
 function tlsWords(name: string): string[] {
   return [
@@ -24,5 +24,19 @@ t.test('a gateway that lacks a certificate says so without waiting for the clust
   } catch (error) {
     t.match(String(error.cause ?? error), /tls-cluster needs tls-ca-cert-file/);
   }
+  t.end();
+});
+
+t.test("a gateway on all addresses takes the cluster's settings, whatever the users are", (t) => {
+  const { start, atLeader, pass } = oneGroup(3, ['--slowlog-max-len', '7']);
+  const boss = atLeader();
+  boss.call('ACL', 'SETUSER', 'default', 'resetpass', '>secret');
+  const gateway = start(['--masterauth', 'secret', '--bind', '0.0.0.0']);
+  t.equal(gateway.server.settings.slowlogMaxLen, 7, 'they come before the users');
+  boss.call('ACL', 'SETUSER', 'default', 'nopass');
+  boss.call('CONFIG', 'SET', 'slowlog-max-len', '8');
+  pass(1000);
+  t.equal(gateway.server.settings.slowlogMaxLen, 8, 'they change without a password');
+  t.notMatch(logOf(gateway), 'does not hold');
   t.end();
 });
