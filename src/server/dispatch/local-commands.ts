@@ -81,7 +81,7 @@ export class LocalCommands {
       (isAbove(command, node.level) ? held.forLevelOf(command) : null) ??
       (isStandalone ? this.#waitForOtherNodes(session, command, args) : null) ??
       (this.#pause.isOn ? this.#pause.waitFor(session, command, args) : null) ??
-      (session.pending > 0 && awaitsEarlier(command) ? EARLIER_COMMANDS : null) ??
+      (mustAwaitEarlier(session, command) ? EARLIER_COMMANDS : null) ??
       (isStandalone ? this.#catchUp.waitFor(session, command) : null)
     );
   }
@@ -117,4 +117,9 @@ export class LocalCommands {
 function mayBeForced({ kind, flags, immediate }: Command): boolean {
   if (immediate === true) return false;
   return kind !== 'local' || !flags.some((flag) => NEVER_FORCED.includes(flag));
+}
+
+function mustAwaitEarlier(session: Session, command: LocalCommand): boolean {
+  if (session.pending === 0 || !awaitsEarlier(command)) return false;
+  return session.port.passesEarlier?.(session, command) !== true;
 }

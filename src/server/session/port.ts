@@ -27,6 +27,8 @@ export interface PortHandler {
   isPublic(command: Command): boolean;
   /** Returns why this port does not take the command from any user, or null. */
   refusal?(command: Command, args: Args, session: LocalSession): ErrorReply | null;
+  /** Whether a local command that would wait for the session's earlier commands may run now. */
+  passesEarlier?(session: LocalSession, command: LocalCommand): boolean;
   localContext(session: LocalSession): CommandContext;
   /** Returns the error that a local command would get now because it needs other nodes, or null. */
   outageFor?(command: LocalCommand, args: Args): ErrorReply | null;

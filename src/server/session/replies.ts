@@ -96,6 +96,11 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
     return this.#queue.length;
   }
 
+  /** Counts the pending commands whose replies are not known yet. */
+  countUnfinished(): number {
+    return this.#queue.countUnfinished();
+  }
+
   get first(): Pending | undefined {
     return this.#queue.first;
   }

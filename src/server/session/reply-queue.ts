@@ -1,5 +1,5 @@
 import { Queue } from '../../base/queue.ts';
-import { REPLY_OF_READ, REPLY_OF_WRITE } from './reply-state.ts';
+import { REPLY_OF_READ, REPLY_OF_WRITE, REPLY_READY } from './reply-state.ts';
 
 /** The search for reads before a write skips at most this many other commands. */
 const MAX_COMMANDS_BETWEEN = 1024;
@@ -74,6 +74,10 @@ export class ReplyQueue<T extends Queued> {
 
   reads(): T[] {
     return this.#queue.toArray().filter(isRead);
+  }
+
+  countUnfinished(): number {
+    return this.#queue.toArray().filter(({ state }) => state !== REPLY_READY).length;
   }
 
   hasOwnBefore({ order }: T): boolean {

@@ -163,6 +163,28 @@ t.test('a login and a subscription that begin during an election succeed', (t) =
   t.end();
 });
 
+t.test('subscriptions begin at once, while an election delays their confirmation', (t) => {
+  const { groups, start, through, pass } = severalGroups(17);
+  const gateway = start();
+  const [subscriber, publisher] = [through(gateway), through(gateway)];
+  subscriber.call('SUBSCRIBE', 'old');
+  groups[2].leader().crash('power');
+  subscriber.sendAll([['UNSUBSCRIBE', 'old'], ['SUBSCRIBE', 'x'], ['PING'], ['SUBSCRIBE', 'y']]);
+  pass(10);
+  for (const channel of ['old', 'x', 'y']) publisher.call('PUBLISH', channel, 'text');
+  t.same(subscriber.heard, [], 'nothing is confirmed yet');
+  pass(5000);
+  t.same(subscriber.heard, [
+    ['unsubscribe', 'old', 0],
+    ['subscribe', 'x', 1],
+    ['pong', ''],
+    ['subscribe', 'y', 2],
+    ['message', 'x', 'text'],
+    ['message', 'y', 'text'],
+  ]);
+  t.end();
+});
+
 t.test('a subscriber gets what clients of the nodes publish while its gateway is cut off', (t) => {
   const { simulation, cluster, start, through, atLeader } = oneGroup(15);
   const gateway = start();

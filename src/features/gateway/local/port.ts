@@ -57,6 +57,8 @@ export class GatewayPort implements PortHandler {
   readonly #services: LocalServices;
   /** After CLIENT CAPA balsa, CONFIG concerns the gateway itself, as it then concerns only one node. */
   readonly #operators: WeakSet<LocalSession> = new WeakSet();
+  /** By session: how many of its subscription commands the leaders have yet to confirm. */
+  readonly #unconfirmed: WeakMap<LocalSession, number> = new WeakMap();
   /** Stands for the clients of other servers. */
   #absent: Session | null = null;
 
@@ -127,10 +129,28 @@ export class GatewayPort implements PortHandler {
 
   /** The confirmations stay behind a placeholder until no message can be missed any more. */
   #subscribe(command: LocalCommand, context: LocalContext, args: Args): Reply | Deferred {
-    const release = context.deferAlone();
+    const { session } = context;
+    const count = (step: number): void => {
+      this.#unconfirmed.set(session, (this.#unconfirmed.get(session) ?? 0) + step);
+    };
+    const release = context.defer();
     const reply = command.run(context, args);
-    this.#parts.confirmSubscriptions(() => release(reply instanceof Deferred ? NO_REPLY : reply));
+    count(1);
+    this.#parts.confirmSubscriptions(() => {
+      count(-1);
+      release(reply instanceof Deferred ? NO_REPLY : reply);
+    });
     return DEFERRED;
+  }
+
+  /**
+   * A subscription begins at once, even while earlier ones wait for a group. Clients such as Celery do not
+   * await the confirmation, and the other groups go on publishing.
+   */
+  passesEarlier(session: LocalSession, { name }: LocalCommand): boolean {
+    const unconfirmed = this.#unconfirmed.get(session) ?? 0;
+    if (unconfirmed === 0 || !SUBSCRIBES.test(name)) return false;
+    return (session as Session).replies.countUnfinished() === unconfirmed;
   }
 
   #noteCapabilities(session: Session, args: Args): Reply {

@@ -94,7 +94,7 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   /** Since when this node has had subscribers that rely on its watches. */
   #servesSince: number;
   #seen: SlotView | null = null;
-  /** At most one for each client, which waits for it. */
+  /** There is at most one for each unanswered command of a client. */
   #waiters: Waiter[] = [];
   #prefixes: readonly string[] = [];
   #serial = 1;
