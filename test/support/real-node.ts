@@ -25,6 +25,8 @@ export class RealNode {
   words: readonly string[];
   /** The password {@link client} logs in with. */
   password: string | null = null;
+  /** The user whose password that is; null: the default user. */
+  user: string | null = null;
   /** What {@link client} encrypts its connection with; null: it does not. */
   certificates: SecureContextOptions | null = null;
   /** Both output streams of all its runs. */
@@ -88,7 +90,8 @@ export class RealNode {
 
   async client(): Promise<RespClient> {
     const client = await RespClient.connect(this.port, '127.0.0.1', this.certificates);
-    if (this.password !== null) await client.ok('AUTH', this.password);
+    const user = this.user === null ? [] : [this.user];
+    if (this.password !== null) await client.ok('AUTH', ...user, this.password);
     return client;
   }
 

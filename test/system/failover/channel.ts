@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Reply } from '../../../src/resp/reply.ts';
 import type { Load } from '../../support/load.ts';
-import type { PlainConnection } from './plain-connection.ts';
+import type { Connection } from './plain-connection.ts';
 
 const PAUSE_MS = 25;
 
@@ -82,21 +82,21 @@ export class Channel {
     return this.received.reduce((sum, { length }) => sum + length, 0);
   }
 
-  feed(load: Load, connection: PlainConnection): void {
+  feed(load: Load, connection: Connection): void {
     load.add(async () => {
       await this.#push(connection);
       await sleep(PAUSE_MS);
     });
   }
 
-  async #push(connection: PlainConnection): Promise<void> {
+  async #push(connection: Connection): Promise<void> {
     const element = ++this.#sent;
     const replies = await connection.send(this.kind.push(this.key, element));
     if (replies !== null) this.#acknowledged.push(element);
   }
 
   /** Takes elements until {@link finish}. */
-  async consume(connection: PlainConnection): Promise<void> {
+  async consume(connection: Connection): Promise<void> {
     const received: number[] = [];
     this.received.push(received);
     this.waiting++;
@@ -120,7 +120,7 @@ export class Channel {
   }
 
   /** Sends each waiter a final element. */
-  async finish(connection: PlainConnection): Promise<void> {
+  async finish(connection: Connection): Promise<void> {
     this.#lastOrdinary = this.#sent;
     const count = this.kind.isShared ? 1 : this.received.length;
     for (let i = 0; i < count; i++) await this.#push(connection);

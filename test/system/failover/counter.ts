@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Reply } from '../../../src/resp/reply.ts';
 import type { Load } from '../../support/load.ts';
-import type { PlainConnection } from './plain-connection.ts';
+import type { Connection } from './plain-connection.ts';
 
 const PAUSE_MS = 15;
 
@@ -53,7 +53,7 @@ export class Counter {
     this.key = key;
   }
 
-  add(load: Load, connection: PlainConnection, style: Style): void {
+  add(load: Load, connection: Connection, style: Style): void {
     const place = this.answered.push(0) - 1;
     load.add(async () => {
       const floor = this.#highest;
@@ -73,7 +73,7 @@ export class Counter {
   }
 
   /** `floor`: the highest value that any connection had seen when the pipeline was sent. */
-  #check(connection: PlainConnection, floor: number, steps: readonly Step[]): void {
+  #check(connection: Connection, floor: number, steps: readonly Step[]): void {
     let before = floor;
     for (const { increments, value } of steps) {
       if (increments) this.replies.push(value);

@@ -19,12 +19,16 @@ const CATCH_UP_MS = 100;
 /** Unset: the promise is tested with the server's default. */
 const ELECTION_HOLD = process.env['ELECTION_HOLD'];
 
+/** Frequent snapshots keep restarts short, and failovers meet them. */
+export const NODE_OPTIONS: readonly string[] = [
+  ...['--raft.log-max-file-size', '256kb'],
+  ...(ELECTION_HOLD === undefined ? [] : ['--raft.election-hold', ELECTION_HOLD]),
+];
+
 /** Three nodes until the end of `t`. */
 export async function threeNodes(t: Test, proxy: 'yes' | 'no'): Promise<RealCluster> {
   const options = ['--raft.follower-proxy', proxy, OWN_STANDALONE_PORT];
-  if (ELECTION_HOLD !== undefined) options.push('--raft.election-hold', ELECTION_HOLD);
-  // Frequent snapshots keep restarts short, and failovers meet them.
-  const cluster = await RealCluster.start(3, [...options, '--raft.log-max-file-size', '256kb']);
+  const cluster = await RealCluster.start(3, [...options, ...NODE_OPTIONS]);
   t.teardown(() => cluster.stop());
   return cluster;
 }
@@ -41,7 +45,7 @@ export async function progress(
 }
 
 /** Prints the figures of a full run; the runner shows no comments. */
-export function report(t: Test, faults: Faults, lines: readonly string[]): void {
+export function report(t: Test, faults: object, lines: readonly string[]): void {
   const text = [`${t.name} (${faults})`, ...lines].join('\n  ');
   if (process.env['FULL'] === 'yes') console.log(text);
   else t.comment(text);

@@ -4,6 +4,14 @@ import { eventually, type RealNode } from '../../support/real-cluster.ts';
 import { RespClient } from '../../support/resp-client.ts';
 import { PATIENCE } from './faults.ts';
 
+/** What a workload needs of a client. */
+export interface Connection {
+  readonly closed: boolean;
+  /** Sends a pipeline. Null means that its outcome is unknown. */
+  send(...commands: string[][]): Promise<Reply[] | null>;
+  complain(text: string): void;
+}
+
 /** Hands out connections to some nodes in turn, and collects what goes wrong on them. */
 export class Connections {
   readonly problems: string[] = [];
@@ -28,7 +36,7 @@ export class Connections {
 }
 
 /** A client of one node that repeats no command. If the node is killed, it waits for its return. */
-export class PlainConnection {
+class PlainConnection implements Connection {
   closed = false;
   readonly #node: RealNode;
   readonly #problems: string[];
