@@ -43,7 +43,7 @@ export const WAITING: readonly string[] = [
  * These waiting files keep two cores busy with their processes. Beside the servers of another file, their
  * nodes would catch up slowly and their clients would time out, so they run first, one at a time.
  */
-export const EXCLUSIVE: readonly string[] = ['system/applications/queues/queues'];
+export const EXCLUSIVE: readonly string[] = ['system/applications/queues/'];
 
 /**
  * These run libraries that leave timers or connections behind when their server dies. Their process is

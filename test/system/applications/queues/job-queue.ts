@@ -61,7 +61,8 @@ export class JobQueue {
   #watch(worker: LaunchedProcess): LaunchedProcess {
     for (const input of [worker.process.stdout, worker.process.stderr]) {
       createInterface({ input }).on('line', (line) => {
-        if (/error|CROSSSLOT|TRYAGAIN/i.test(line)) this.workerErrors.push(line);
+        if (/error|CROSSSLOT|TRYAGAIN|reconnect|connection.*lost/i.test(line))
+          this.workerErrors.push(line);
       });
     }
     return worker;

@@ -2,21 +2,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { admin } from '../../../support/admin-fixture.ts';
 import { eventually, RealCluster } from '../../../support/real-cluster.ts';
-import {
-  FAILOVERS,
-  Faults,
-  PATIENCE,
-  progress,
-  report,
-  threeNodes,
-} from '../../failover/faults.ts';
+import { FAILOVERS, Faults, PATIENCE, threeNodes } from '../../failover/faults.ts';
 import { exampleText, startHaproxy, WITHOUT_HAPROXY } from '../../failover/haproxy.ts';
-import { JobQueue } from './job-queue.ts';
+import type { JobQueue } from './job-queue.ts';
 import { DJANGO_CACHE, MQTT_BROKER, QUEUES } from './programs.ts';
+import { drain, noticedNothing, reporting, startQueues, working } from './steps.ts';
 
 const timeout = 300_000 + FAILOVERS * 120_000;
-/** BullMQ finds a job whose reply was lost after two checks for stalled jobs, 30 seconds apart. */
-const DRAIN_MS = 120_000;
 /** On a reconnect Celery reads results, then subscribes. It misses one in between, also on Redis. */
 const MISSED_RESULT = /missed a stored result while reconnecting/;
 
@@ -36,34 +28,6 @@ const OWN_TIMEOUT = /Redis::TimeoutError/;
 
 t.setTimeout((4 + OUTAGES.length) * timeout);
 
-/** All installed job queues, side by side on one URL. */
-function startQueues(t: Test, port: number, all = QUEUES): JobQueue[] {
-  for (const { name, skip } of all) if (skip) t.pass(name, { skip });
-  return all.filter(({ skip }) => !skip).map((programs) => new JobQueue(t, programs, port));
-}
-
-/** Waits for six more jobs of each queue. All are under load when this returns. */
-async function working(queues: readonly JobQueue[]): Promise<void> {
-  const complete = async (queue: JobQueue): Promise<void> => {
-    queue.resume();
-    await progress(queue.name, () => [queue.completed().length], 6);
-    // It leaves the CPU to the slower ones.
-    queue.isProducing = false;
-  };
-  await Promise.all(queues.map(complete));
-  for (const queue of queues) queue.resume();
-}
-
-/** Stops the producers, and gives the workers time for the rest. The verdict names what is left. */
-async function drain(
-  queues: readonly JobQueue[],
-  due = (queue: JobQueue): number[] => queue.missing(),
-): Promise<void> {
-  for (const queue of queues) queue.isProducing = false;
-  const areDone = () => queues.every((queue) => queue.isProducerIdle && due(queue).length === 0);
-  await eventually('all jobs', () => areDone() || undefined, DRAIN_MS).catch(() => {});
-}
-
 /** Workers record a job's result after it has completed. RQ, alone in using BLPOP, takes longest. */
 async function idle(cluster: RealCluster, queues: readonly JobQueue[]): Promise<void> {
   if (queues.some(({ name }) => name === 'RQ')) {
@@ -73,24 +37,6 @@ async function idle(cluster: RealCluster, queues: readonly JobQueue[]): Promise<
     });
   }
   await cluster.converged();
-}
-
-/** Prints the figures, also when the test has failed before. */
-async function reporting(
-  t: Test,
-  faults: Faults,
-  queues: readonly JobQueue[],
-  scenario: () => Promise<void>,
-): Promise<void> {
-  await t.resolves(scenario(), 'jobs complete after every fault');
-  report(t, faults, queues.map(String));
-}
-
-function noticedNothing(t: Test, queue: JobQueue, allowed?: RegExp): void {
-  t.equal(queue.workerExits, 0, `${queue.name}: no worker exits`);
-  t.same(queue.missing(), [], `${queue.name}: no job is lost`);
-  const errors = queue.producerErrors.filter((error) => !allowed?.test(error));
-  t.same(errors, [], `${queue.name}: no error in the producer`);
 }
 
 t.test('the URL names a node that survives', { timeout }, async (t) => {
