@@ -40,7 +40,7 @@ CRASHES := sim/disks/bound/making-way sim/disks/repair/crashes raftlog/segments/
 DRAWN := $(shell date +%s)
 
 # What is given on the command line and not empty goes to the program, which knows what it means.
-JEPSEN_NAMES := TIME RETRY WORKLOAD FAULTS SEED NODES GROUPS CLIENTS EVERY HOSTS PROXY STANDALONE REGIONS LOG SYSTEM SERVERS REPORT PLANTED
+JEPSEN_NAMES := TIME RETRY WORKLOAD FAULTS SEED NODES GROUPS CLIENTS EVERY HOSTS PROXY STANDALONE GATEWAYS REGIONS LOG SYSTEM SERVERS REPORT PLANTED
 flags = $(foreach name,$(1),$(if $(filter command% environment%,$(origin $(name))),$(if $($(name)),--$(shell echo $(name) | tr A-Z_ a-z-)='$($(name))')))
 JEPSEN = node --enable-source-maps dist/test/jepsen/main.js $(call flags,$(JEPSEN_NAMES))
 

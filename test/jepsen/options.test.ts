@@ -17,3 +17,9 @@ t.test('a value that means nothing is refused', async (t) => {
     t.throws(() => readOptions([word]), /TIME|NODES|WORKLOAD/, word);
   }
 });
+
+t.test('gateways count as standalone ports, and only balsa has them', async (t) => {
+  t.match(readOptions(['--gateways=yes']), { hasGateways: true, isStandalone: true });
+  for (const word of ['--system=redis', '--servers=127.0.0.1:1'])
+    t.throws(() => readOptions(['--gateways=yes', word]), /leave out SYSTEM and SERVERS/, word);
+});

@@ -25,8 +25,9 @@ export interface Options {
   readonly report: string;
   readonly planted: string | null;
   readonly proxy: 'some' | 'all' | 'reads';
-  /** Clients use the standalone ports, and transactions span slots. */
+  /** Clients use the standalone ports or gateways, and transactions span slots. */
   readonly isStandalone: boolean;
+  readonly hasGateways: boolean;
   readonly hasRegions: boolean;
   readonly log: 'small' | 'default';
   /** What to type to repeat the run of one workload. */
@@ -51,6 +52,7 @@ violation, or 3 if one proved nothing.
   HOSTS=auto           namespaces (root, Linux) or proxies
   PROXY=some           every other node proxies; all; reads: all, and followers answer reads
   STANDALONE=no        yes: clients use the standalone ports, and appends, banks and leases span slots
+  GATEWAYS=no          yes: the same through two gateways, which reach all nodes as clients do
   REGIONS=no           yes: three regions 20, 70 and 140 ms apart, through proxies. Groups have
                        preferred zones and lease reads; their members beyond the third are readers
   LOG=small            1 MB, so that every run has snapshots; default: the server's own limit
@@ -76,6 +78,10 @@ function oneOf<T extends string>(name: string, text: string, values: readonly T[
   const found = values.find((value) => value === text);
   if (found !== undefined) return found;
   throw new Error(`${name} is one of ${values.join(', ')}, not '${text}'`);
+}
+
+function isYes(name: string, text: string): boolean {
+  return oneOf(name, text || 'no', ['yes', 'no']) === 'yes';
 }
 
 function words(text: string): string[] {
@@ -108,6 +114,7 @@ const FLAGS = {
   report: { ...TEXT, default: '.jepsen' },
   proxy: { ...TEXT, default: '' },
   standalone: { ...TEXT, default: '' },
+  gateways: { ...TEXT, default: '' },
   regions: { ...TEXT, default: '' },
   log: { ...TEXT, default: '' },
   planted: { ...TEXT, default: '' },
@@ -133,12 +140,16 @@ export function readOptions(args: readonly string[]): Options | null {
   const system = oneOf('SYSTEM', values.system, ['balsa', 'redis']);
   const groups = whole('GROUPS', values.groups || '1', 1, system === 'balsa' ? MAX_NODES : 1);
   values.nodes ||= groups === 1 ? '5' : String(3 * groups);
-  const hasRegions = oneOf('REGIONS', values.regions || 'no', ['yes', 'no']) === 'yes';
+  const hasRegions = isYes('REGIONS', values.regions);
   if (hasRegions && (system !== 'balsa' || servers.length > 0 || values.hosts === 'namespaces'))
     throw new Error('REGIONS=yes starts balsa behind proxies: leave out SYSTEM, SERVERS and HOSTS');
   if (hasRegions && values.hosts === 'auto') values.hosts = 'proxies';
+  const hasGateways = isYes('GATEWAYS', values.gateways);
+  if (hasGateways && (system !== 'balsa' || servers.length > 0))
+    throw new Error('GATEWAYS=yes starts balsa with its gateways: leave out SYSTEM and SERVERS');
   return {
     hasRegions,
+    hasGateways,
     groups,
     time: whole('TIME', values.time, 1),
     retry: values.retry === '' ? null : whole('RETRY', values.retry, 1),
@@ -154,7 +165,7 @@ export function readOptions(args: readonly string[]): Options | null {
     report: values.report,
     planted: values.planted === '' ? null : plantedFile(values.planted),
     proxy: oneOf('PROXY', values.proxy || 'some', ['some', 'all', 'reads']),
-    isStandalone: oneOf('STANDALONE', values.standalone || 'no', ['yes', 'no']) === 'yes',
+    isStandalone: isYes('STANDALONE', values.standalone) || hasGateways,
     log: oneOf('LOG', values.log || 'small', ['small', 'default']),
     command: (workload) => {
       const given = Object.entries({ ...values, workload }).filter(

@@ -15,7 +15,9 @@ import { doubtsAbout } from './proof.ts';
 import type { RunRecord } from './record.ts';
 import { REGIONS } from './regions.ts';
 import { Balsa } from './systems/balsa.ts';
+import { gatewaysOf } from './systems/gateways.ts';
 import { Given } from './systems/given.ts';
+import type { Node } from './systems/node.ts';
 import { Redis } from './systems/redis.ts';
 import { Sharded } from './systems/sharded.ts';
 import type { System } from './systems/system.ts';
@@ -44,22 +46,24 @@ export async function run(name: string, around: Surroundings): Promise<RunRecord
   const { options, hosts } = around;
   const preparation = prepare(options.faults, hosts?.hosts ?? [], folder);
   const system = systemFor(around, folder, preparation);
+  const gateways = options.hasGateways ? await gatewaysOf(system.nodes, folder) : [];
   try {
-    await start(system);
-    return await new Run(name, around, { folder, system, preparation }).go();
+    await start(system, gateways);
+    return await new Run(name, around, { folder, system, gateways, preparation }).go();
   } finally {
-    await Promise.all(system.nodes.map((node) => node.stop('SIGKILL')));
+    await Promise.all([...gateways, ...system.nodes].map((node) => node.stop('SIGKILL')));
     preparation.close();
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
 /** Nodes that end at their start say why. */
-async function start(system: System): Promise<void> {
+async function start(system: System, gateways: readonly Node[]): Promise<void> {
   try {
     await system.start();
+    await Promise.all(gateways.map((gateway) => gateway.start().then(() => gateway.order('PING'))));
   } catch (error) {
-    const last = system.nodes.flatMap((node) => node.surprises);
+    const last = [...system.nodes, ...gateways].flatMap((node) => node.surprises);
     throw new Error([`the run cannot begin: ${error}`, ...last].join('\n'));
   }
 }
@@ -83,6 +87,8 @@ function systemFor(
 interface Stage {
   readonly folder: string;
   readonly system: System;
+  /** If there are any, clients use only these. */
+  readonly gateways: readonly Node[];
   readonly preparation: Preparation;
 }
 
@@ -97,8 +103,8 @@ class Run {
   constructor(name: string, around: Surroundings, stage: Stage) {
     this.#around = around;
     this.#stage = stage;
-    const { system, preparation } = stage;
-    const { addresses } = system;
+    const { system, gateways, preparation } = stage;
+    const addresses = gateways.length > 0 ? gateways.map(({ host }) => host) : system.addresses;
     const { seed, clients: workers, time, every, isStandalone } = around.options;
     this.#workload = makeWorkload(name, addresses, isStandalone);
     this.#load = new Load({ workload: this.#workload, addresses, workers, pace: PACE, seed });
@@ -108,6 +114,10 @@ class Run {
       () => this.#load.now(),
       { time: time * 1000, every: every === null ? null : every * 1000 },
     );
+  }
+
+  get #servers(): readonly Node[] {
+    return [...this.#stage.system.nodes, ...this.#stage.gateways];
   }
 
   #ground(random: Prng): Ground {
@@ -124,7 +134,7 @@ class Run {
         if (leader === undefined) throw new Error('there are no nodes');
         return leader;
       },
-      coordinators: () => system.nodes.filter(({ name }) => this.#load.hasClientAt(name)),
+      coordinators: () => this.#servers.filter(({ name }) => this.#load.hasClientAt(name)),
       loseClients: () => this.#load.loseClients(random),
       promote: () => system.promote(),
       move: () => system.move?.(random) ?? Promise.reject(new Error('there is one group')),
@@ -153,7 +163,7 @@ class Run {
     if (wrong.length === 0) {
       wrong.push(...(await system.inspect().catch((error: Error) => [error.message])));
     }
-    wrong.push(...system.nodes.flatMap((node) => node.surprises));
+    wrong.push(...this.#servers.flatMap((node) => node.surprises));
     const record = this.#record(duration, wrong);
     const doubts = doubtsAbout(record, this.#around.options.faults.length, unread);
     return { ...record, violations: [...record.violations, ...doubts] };
@@ -161,7 +171,7 @@ class Run {
 
   #record(duration: number, wrong: readonly string[]): RunRecord {
     const { options, hosts } = this.#around;
-    const { system, preparation } = this.#stage;
+    const { system, gateways, preparation } = this.#stage;
     const workload = this.#workload;
     const { operations, leaders } = this.#load;
     const { disturbances } = this.#nemesis;
@@ -183,7 +193,7 @@ class Run {
       startedAt: this.#startedAt,
       duration,
       electionTimeout: system.electionTimeout,
-      nodes: system.addresses.map((address) => address.name),
+      nodes: [...system.addresses, ...gateways].map(({ name }) => name),
       operations,
       describe: ({ action }) => workload.describe(action),
       isWrite: ({ action }) => workload.writes(action),

@@ -11,7 +11,7 @@ export interface Ground {
   readonly links: Links;
   /** The node that leads, or any if none does. */
   leader(): Promise<Node>;
-  /** The nodes that have clients. */
+  /** The nodes or gateways that have clients. */
   coordinators(): readonly Node[];
   /** Ends the connections of about half of the clients. */
   loseClients(): number;

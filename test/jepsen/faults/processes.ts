@@ -85,7 +85,7 @@ export const processFaults: readonly Fault[] = [
   },
   {
     name: 'kill-coordinator',
-    about: 'kill -9 of a node that has clients (GROUPS=2 or more)',
+    about: 'kill -9 of a node or gateway that has clients (GROUPS=2 or more)',
     isSharded: true,
     begin: async ({ random, coordinators }) => kill([pick(random, coordinators())]),
   },
