@@ -5,7 +5,6 @@ import { Faults, PATIENCE } from '../../failover/faults.ts';
 import { SHAPES, startGroups } from '../../failover/gateway/shapes.ts';
 import { drain, noticedNothing, reporting, startQueues, working } from './steps.ts';
 
-const IS_FULL = process.env['FULL'] === 'yes';
 const timeout = 900_000;
 
 t.setTimeout(2 * timeout);
@@ -38,7 +37,7 @@ class Census {
   }
 }
 
-for (const [shape, count] of Object.entries(SHAPES).slice(0, IS_FULL ? undefined : 1)) {
+for (const [shape, count] of Object.entries(SHAPES)) {
   t.test(`${shape}: job queues at a gateway outlast a rolling restart`, { timeout }, async (t) => {
     const groups = await startGroups(t, count);
     const gateway = await startGateway(t, groups[0].ports);
