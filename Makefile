@@ -143,9 +143,9 @@ test-engines: build  ## changes the chart under writes, on a throw-away Kubernet
 
 ## Random searches
 
-swarm: build  ## one random search over all features, until Ctrl-C (SEED= ROUNDS= MINUTES= FEATURES= COPIES=no SCENARIO= PLANTED= LOG=no SHRINK=yes SHIPPED=no)
+swarm: build  ## one random search over all features, until Ctrl-C (SEED= ROUNDS= MINUTES= FEATURES= COPIES=no GATEWAYS=no SCENARIO= PLANTED= LOG=no SHRINK=yes SHIPPED=no)
 	@node --enable-source-maps $(if $(filter yes,$(SHIPPED)),--import ./dist/test/sim/shipped/rewrite.js) \
-	  dist/test/sim/swarm/main.js $(call flags,SEED ROUNDS MINUTES FEATURES COPIES SCENARIO PLANTED LOG SHRINK KEEP_GOING)
+	  dist/test/sim/swarm/main.js $(call flags,SEED ROUNDS MINUTES FEATURES COPIES GATEWAYS SCENARIO PLANTED LOG SHRINK KEEP_GOING)
 
 swarm-cover: build  ## adds scenarios to those that CI plays, until they cover every feature of the swarm
 	@node --enable-source-maps dist/test/sim/swarm/covering/main.js

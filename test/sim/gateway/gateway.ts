@@ -9,7 +9,7 @@ const logs = new WeakMap();
  * A simulated machine has one process. So the applications beside a gateway run on other machines, and the
  * gateway sees their connections as if they came over loopback.
  */
-function withNeighbours(world, address: string) {
+export function withNeighbours(world, address: string) {
   const { network } = world;
   const listen = network.listen.bind(network);
   network.listen = (place, events) => {

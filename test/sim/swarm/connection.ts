@@ -52,6 +52,8 @@ export interface ConnectionOptions {
   readonly shunsStrangers?: boolean;
   /** Whether it uses the standalone port, if there is one. Default: mostly, unless it has a `node`. */
   readonly isStandalone?: boolean;
+  /** It sends commands that a gateway refuses. */
+  readonly needsNode?: boolean;
   readonly push?: (message: PushReply) => void;
   /** Sent on each new connection, after the login. */
   readonly greeting?: () => readonly Words[];
@@ -98,7 +100,10 @@ export class Connection {
 
   /** Sends them together, or the first one `gap` ms ahead of the others. */
   async send(commands: readonly Words[], gap = 0): Promise<Result[]> {
-    if (!this.isOpen) this.close();
+    if (!this.isOpen) {
+      this.#judgeClosing();
+      this.close();
+    }
     const failed = this.#client === null ? await this.#open() : undefined;
     const results =
       failed === undefined
@@ -133,11 +138,13 @@ export class Connection {
 
   /** Returns the command of the greeting that has failed. */
   async #open(): Promise<Result | undefined> {
-    const node = this.#options.node ?? this.#redirect ?? this.#anyNode();
-    const { greeting, push, isStandalone } = this.#options;
-    const port = Number(node.settings['raft.standalone-port'] ?? 0);
+    const { greeting, push, isStandalone, node: given } = this.#options;
+    const chosen = given ?? this.#redirect ?? this.#anyNode();
     this.#isStandalone =
-      port > 0 && (isStandalone ?? (this.#options.node === undefined && this.#random.chance(0.8)));
+      standalonePortOf(chosen) > 0 &&
+      (isStandalone ?? (given === undefined && this.#random.chance(0.8)));
+    const node = (this.#isStandalone && given === undefined && this.#anyGateway()) || chosen;
+    const port = standalonePortOf(node);
     this.#hidesOutages =
       this.#isStandalone &&
       node.settings['raft.election-hold'] === undefined &&
@@ -175,6 +182,24 @@ export class Connection {
     const running = all.filter(({ machine }) => machine.running);
     const good = members.length > 0 && this.#random.chance(0.9) ? members : running;
     return pick(this.#random, good.length > 0 ? good : this.#run.fleet.all.slice(0, 1));
+  }
+
+  /** In a scenario with gateways, they take the place of the nodes' standalone ports. */
+  #anyGateway(): Node | undefined {
+    const { gateways } = this.#run.fleet;
+    if (gateways.length === 0 || this.#options.needsNode) return undefined;
+    const serving = gateways.filter(({ isServing }) => isServing);
+    return pick(this.#random, serving.length > 0 ? serving : gateways);
+  }
+
+  /** A gateway needs an excuse even to close a connection that has no command under way. */
+  #judgeClosing(): void {
+    const [run, node] = [this.#run, this.#node];
+    if (this.#client === null || this.#client === this.#halfClosed || !node.isGateway) return;
+    const closed = read({ kind: 'unknown', reason: 'connection closed while idle' });
+    const sent = { words: ['PING'], node, start: this.#usedAt, end: run.now, isStandalone: true };
+    const context = { wasMember: true, wasRedirected: false, usedAt: this.#usedAt };
+    judge(run, { ...sent, ...closed }, { ...context, client: this.#options.client });
   }
 
   async #exchange(commands: readonly Words[], { isGreeting = false, gap = 0 }): Promise<Result[]> {
@@ -233,6 +258,10 @@ export class Connection {
     this.#watches = sent.slice(ended + 1).filter(([name]) => name === 'WATCH');
     return results;
   }
+}
+
+function standalonePortOf({ settings }: Node): number {
+  return Number(settings['raft.standalone-port'] ?? 0);
 }
 
 function isMoved({ error }: Result): boolean {

@@ -74,6 +74,8 @@ export interface Feature {
   fits?(draft: Pick<Draft, 'shape' | 'settings'>): boolean;
   /** Called once, before any server starts. */
   prepare?(run: Run): unknown;
+  /** Of a client: called when the cluster has formed, before any client starts. */
+  setUp?(run: Run, random: Prng): unknown;
   /**
    * A client goes on until `run.isEnding`. A fault must be over when this returns. An action or a fault
    * returns false if it had no effect.

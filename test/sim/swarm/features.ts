@@ -87,6 +87,7 @@ import { skippedEntries } from './faults/skipped-entries.ts';
 import { SLOW_MINORITIES } from './faults/slow-minority.ts';
 import { smallVolumes } from './faults/volumes.ts';
 import type { Feature, Shape } from './feature.ts';
+import { gateways } from './gateways/features.ts';
 import { SETTINGS as GENERAL_SETTINGS } from './settings.ts';
 
 export const SETTINGS = [...GENERAL_SETTINGS, ...DEPLOYMENTS.settings, ADVANCE_SETTING];
@@ -242,6 +243,8 @@ export const THEMES: Readonly<Record<string, Theme>> = {
 
 export const FEATURES: readonly Feature[] = [
   ...new Set([...CLIENTS, ...ACTIONS, ...FAULTS, ...CLIENTS.flatMap(({ steps = [] }) => steps)]),
+  // Every theme has the same share of them, so `scenario.ts` draws them apart.
+  ...[gateways, ...gateways.steps],
 ];
 
 export function featureNamed(name: string): Feature {

@@ -29,10 +29,17 @@ export class Node extends SimNode {
   }
 
   override boot(): void {
-    const words = Object.entries(this.settings).flatMap(([name, value]) => [`--${name}`, value]);
+    const words = Object.entries(this.startSettings).flatMap(([name, value]) => [
+      `--${name}`,
+      value,
+    ]);
     (this.options as string[]).splice(0, this.options.length, ...words);
     super.boot();
     this.machine.call(() => this.#watchServer());
+  }
+
+  protected get startSettings(): Settings {
+    return this.settings;
   }
 
   #watchServer(): void {
@@ -67,6 +74,15 @@ export class Node extends SimNode {
 
   get isEmpty(): boolean {
     return this.machine.running && this.server?.node.state === 'uninitialized';
+  }
+
+  get isGateway(): boolean {
+    return false;
+  }
+
+  /** Whether its clients may expect all that the manual promises: it is a voter, or a gateway that is up. */
+  get isServing(): boolean {
+    return this.isVoter;
   }
 
   get isWitness(): boolean {
@@ -213,6 +229,8 @@ interface FleetEvents {
 export class Fleet {
   /** Foreign ones too. */
   readonly all: Node[] = [];
+  /** Those that are gone too. They are no nodes, so a fault meets one only if it asks for it. */
+  readonly allGateways: Node[] = [];
   readonly #simulation: Simulation;
   readonly #prefix: string;
   readonly #events: FleetEvents;
@@ -228,6 +246,15 @@ export class Fleet {
 
   get nodes(): Node[] {
     return this.all.filter(({ isForeign, isRetired }) => !isForeign && !isRetired);
+  }
+
+  get gateways(): Node[] {
+    return this.allGateways.filter(({ isRetired }) => !isRetired);
+  }
+
+  /** All that clients connect to. */
+  get servers(): Node[] {
+    return [...this.nodes, ...this.gateways];
   }
 
   /** The living ones. */
@@ -283,7 +310,8 @@ export class Fleet {
   }
 
   at(host: string): Node | undefined {
-    return this.all.find(({ address, name }) => address.host === host || name === host);
+    const isAt = ({ address, name }: Node): boolean => address.host === host || name === host;
+    return this.all.find(isAt) ?? this.allGateways.find(isAt);
   }
 
   holder(slot: number): Group | undefined {

@@ -18,6 +18,7 @@ const { values } = parseArgs({
     minutes: { type: 'string', default: 'Infinity' },
     features: { type: 'string' },
     copies: { type: 'string', default: 'no' },
+    gateways: { type: 'string', default: 'no' },
     scenario: { type: 'string' },
     planted: { type: 'string' },
     log: { type: 'string', default: 'no' },
@@ -40,7 +41,7 @@ function checked<T>(read: () => T): T {
   }
 }
 
-for (const name of ['copies', 'log', 'shrink', 'keep-going'] as const)
+for (const name of ['copies', 'gateways', 'log', 'shrink', 'keep-going'] as const)
   if (!/^(yes|no)$/.test(values[name]))
     refuse(`${name.toUpperCase().replace('-', '_')} must be yes or no, not '${values[name]}'`);
 
@@ -80,9 +81,10 @@ async function report(scenario: Scenario, problem: Problem): Promise<void> {
   if (values.shrink !== 'yes') return;
   const features = values.features === undefined ? '' : ` FEATURES=${values.features}`;
   const copies = values.copies === 'yes' ? ' COPIES=yes' : '';
+  const gateways = values.gateways === 'yes' ? ' GATEWAYS=yes' : '';
   const planted = values.planted === undefined ? '' : ` PLANTED=${values.planted}`;
   print(
-    `Repeat it with: make swarm SEED=${scenario.seed} ROUNDS=1${features}${copies}${planted} LOG=yes SHRINK=no\nShrinking ...`,
+    `Repeat it with: make swarm SEED=${scenario.seed} ROUNDS=1${features}${copies}${gateways}${planted} LOG=yes SHRINK=no\nShrinking ...`,
   );
   const short = await shrink(
     scenario,
@@ -102,7 +104,11 @@ function* scenarios(): Iterable<Scenario> {
   }
   const [first, rounds, seconds] = [numberOf('seed'), numberOf('rounds'), 60 * numberOf('minutes')];
   const names = values.features?.split(',').map((name) => checked(() => featureNamed(name).name));
-  const focus = { features: names, hasCopies: values.copies === 'yes' };
+  const focus = {
+    features: names,
+    hasCopies: values.copies === 'yes',
+    hasGateways: values.gateways === 'yes',
+  };
   print(`Seeds from ${first}`);
   for (let i = 0; i < rounds && cpuSeconds() < seconds; i++) yield drawScenario(first + i, focus);
 }

@@ -58,6 +58,8 @@ async function phases(run: Run): Promise<void> {
   await run.conditions.during('degraded', () => form(run));
   // Groups that have just met still exchange their users, which would excuse the first commands.
   await tasks.until(() => !run.conditions.held(['no-holder'], run.now), 500);
+  for (const { name, seed } of scenario.clients)
+    await featureNamed(name).setUp?.(run, new Prng(3, seed));
   run.conditions.forget(['outage', 'cold-start']);
   if (scenario.hasHome) run.home = pick(run.simulation.random, run.fleet.nodes);
   let start = run.now;

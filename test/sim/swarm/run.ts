@@ -10,6 +10,7 @@ import { Conditions } from './conditions.ts';
 import { Connection, type Result, shown } from './connection.ts';
 import type { Scenario } from './feature.ts';
 import { Fleet, type Node, type Settings } from './fleet.ts';
+import type { Gateway } from './gateways/gateway.ts';
 import { Probes } from './invariants/probes.ts';
 import type { Applied } from './invariants/transactions.ts';
 import { Keys } from './keys.ts';
@@ -100,6 +101,7 @@ export class Run {
   readonly #states: Map<() => unknown, unknown> = new Map();
   readonly #resting: Set<() => void> = new Set();
   readonly #progress: Progress;
+  readonly #probes: Probes | null;
   readonly #sites: Run[] = [];
 
   constructor(scenario: Scenario, options: RunOptions, site?: { of: Run; name: string }) {
@@ -123,6 +125,7 @@ export class Run {
     this.conditions = new Conditions(() => this.now);
     this.clientMachine = first?.clientMachine ?? this.simulation.machine('clients');
     const probes = options.hasProbes === false ? null : new Probes(this);
+    this.#probes = probes;
     this.fleet = new Fleet(this.simulation, site ? `${site.name}-` : '', {
       memberFound: (node, member, group) => probes?.attach(node, member, group),
       rewound: (group) => probes?.forget(group),
@@ -140,7 +143,7 @@ export class Run {
   }
 
   get nodesOfAllSites(): Node[] {
-    return [this, ...this.#sites].flatMap(({ fleet }) => fleet.all);
+    return [this, ...this.#sites].flatMap(({ fleet }) => [...fleet.all, ...fleet.allGateways]);
   }
 
   get now(): number {
@@ -254,6 +257,13 @@ export class Run {
     for (const call of this.beforeStart) call(node);
     this.#options.plant?.(node);
     return node;
+  }
+
+  /** It has yet to be booted. */
+  addGateway(gateway: Gateway): void {
+    this.fleet.allGateways.push(gateway);
+    gateway.onServer = () => this.#probes?.attachGateway(gateway);
+    this.#options.plant?.(gateway);
   }
 
   /** An operator's command over a new connection. The caller judges its errors. */

@@ -11,6 +11,7 @@ import {
   THEMES,
   type Theme,
 } from './features.ts';
+import { gateways } from './gateways/features.ts';
 import { drawLimits } from './limits.ts';
 import { anyScale, between, pick, shuffled } from './random.ts';
 
@@ -76,6 +77,8 @@ export interface Focus {
   readonly features?: readonly string[];
   /** Every scenario has a copy, on top of what it draws. */
   readonly hasCopies?: boolean;
+  /** Every scenario has gateways. */
+  readonly hasGateways?: boolean;
   readonly shape?: Shape;
   /** These settings, and the usual limits. */
   readonly settings?: Scenario['settings'];
@@ -108,6 +111,7 @@ export function drawScenario(seed: number, focus: Focus = {}): Scenario {
   ];
   const forced = focus.hasCopies ? shuffled(new Prng(0x5b, seed), COPIES) : [];
   if (forced.length > 0 && !chosen[0].includes(forced[0])) chosen[0].push(forced[0]);
+  if (drawsGateways(seed, focus)) chosen[0].push(gateways);
   const settings = focus.settings ?? drawSettings(random, shape, chosen.flat());
   const [clients, actions, faults] = chosen.map((features) =>
     features
@@ -137,6 +141,11 @@ export function drawScenario(seed: number, focus: Focus = {}): Scenario {
           [...clients, ...faults].map(({ name }) => name),
         ),
   };
+}
+
+function drawsGateways(seed: number, { features, hasGateways }: Focus): boolean {
+  if (hasGateways) return true;
+  return features?.includes(gateways.name) ?? new Prng(0x5c, seed).chance(gateways.chance);
 }
 
 /** Themes take turns, so that even a short search has its share of each. */

@@ -100,7 +100,8 @@ export const SETTINGS: readonly Setting[] = [
     }),
   },
   {
-    chance: ({ features }) => (features.includes('aim-at-batch') ? 0.05 : 0.2),
+    chance: ({ features }) =>
+      features.includes('gateways') ? 0 : features.includes('aim-at-batch') ? 0.05 : 0.2,
     draw: (random, { shape }) => {
       const isPlain = shape.groups.length === 1 && shape.witness !== true;
       return { 'raft.max-feature-level': isPlain && random.chance(0.6) ? '1' : '2' };
@@ -114,7 +115,7 @@ export const SETTINGS: readonly Setting[] = [
   {
     chance: ({ features }) =>
       features.some((name) =>
-        /^(standalone-|cross-|aim-at-(transaction|batch)$|commit-storm$|standby$|archive$)/.test(
+        /^(standalone-|cross-|aim-at-(transaction|batch)$|commit-storm$|standby$|archive$|gateways$)/.test(
           name,
         ),
       )

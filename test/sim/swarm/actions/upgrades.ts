@@ -23,7 +23,7 @@ const CHECKOUT = process.env['BALSA_PREVIOUS'];
 const PREVIOUS: Build | null = CHECKOUT ? await loadBuild(CHECKOUT) : null;
 
 export const OLD_LEVEL_SETTING: Setting = {
-  chance: ({ features }) => Number(features.includes('upgrade')),
+  chance: ({ features }) => Number(features.includes('upgrade') && !features.includes('gateways')),
   draw: (random) => ({ [LIMIT]: `${OLD_LEVELS[random.chance(0.75) ? 0 : 1]}` }),
 };
 

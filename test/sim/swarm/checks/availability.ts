@@ -255,7 +255,7 @@ export class Availability {
   }
 
   poll(): void {
-    const { nodes, groups, missedGroups } = this.#run.fleet;
+    const { nodes, gateways, groups, missedGroups } = this.#run.fleet;
     const working = nodes.filter((node) => this.#works(node));
     for (const node of nodes) {
       const { name, machine, server } = node;
@@ -276,6 +276,7 @@ export class Availability {
       this.#states.observe(`proxy of ${name}`, isNew || !this.#canProxy(node));
       this.#lives.set(node, machine.lives);
     }
+    for (const gateway of this.#run.fleet.allGateways) this.#observeGateway(gateway);
     const leaders = groups.flatMap(({ leader }) => leader ?? []);
     const isCutOff = (a: Node): boolean => leaders.some((b) => !this.areLinked(a, b));
     this.#states.observe('leaders', leaders.some(isCutOff));
@@ -287,9 +288,19 @@ export class Availability {
     this.#states.observe('pause for a slow copy', isPaused);
     for (const group of [...groups, ...missedGroups]) {
       const quorum = this.#quorumOf(group, working);
-      this.#observe(group, quorum, nodes);
+      this.#observe(group, quorum, [...nodes, ...gateways]);
       this.#checkElection(group, quorum);
     }
+  }
+
+  /** A gateway is down only while its own process is dead, frozen or starting. */
+  #observeGateway(gateway: Node): void {
+    const { name, machine, isServing } = gateway;
+    const isDown =
+      !isServing || !this.#works(gateway) || this.#lives.get(gateway) !== machine.lives;
+    this.#outages.observe(name, isDown);
+    this.#states.observe(`proxy of ${name}`, isDown);
+    this.#lives.set(gateway, machine.lives);
   }
 
   #works(node: Node): boolean {

@@ -139,6 +139,7 @@ export class Needs {
     }
     this.#pollGroups(groups, locks);
     this.#pollOldMaps();
+    for (const { name, home } of this.#run.fleet.gateways) this.#periods.mark(`${name} at ${home}`);
   }
 
   /** A node that lags behind its leader still sends commands to the former group of a slot. */
@@ -215,21 +216,26 @@ export class Needs {
     const slots = [...new Set(commands.flatMap((words) => this.#slotsOf(words)))];
     const held = (name: string): boolean => this.#periods.held([name], start, end);
     const ofSlots = (what: string): boolean => slots.some((slot) => held(`${slot} ${what}`));
+    // A script that declares no key begins in its node's group.
+    const isKeyless = commands.some(([name, , keys]) => name === 'EVAL' && keys === '0');
+    // A gateway has no group of its own, and uses its home for logins and such scripts.
+    const isOwn = (group: Group): boolean =>
+      node.isGateway
+        ? commands.some(goesHome) && held(`${node.name} at ${group.id}`)
+        : group === node.group;
     // A node has its slot map, users and scripts from the log of its own group.
-    const concerned = [...this.#groups].filter(
-      (group) => group === node.group || ofSlots(group.clusterId),
-    );
+    const concerned = [...this.#groups].filter((group) => isOwn(group) || ofSlots(group.clusterId));
     const sentOn = commands
       .filter((words) => isStandalone || mayLeaveGroup(words, node, redirects))
       .flatMap((words) => this.#slotsOf(words));
     const isAsked = ({ clusterId }: Group): boolean =>
-      clusterId === node.group?.clusterId ||
       held(`${node.group?.clusterId} releases to ${clusterId}`) ||
       sentOn.some((slot) => held(`${slot} ${clusterId}`));
     const isAskedInVain = ({ id }: Group): boolean =>
       sentOn.some((slot) => held(`${node.name} sends ${slot} to ${id}`));
     const groups = [...this.#groups].filter(
-      (group) => (concerned.includes(group) && isAsked(group)) || isAskedInVain(group),
+      (group) =>
+        (concerned.includes(group) && (isOwn(group) || isAsked(group))) || isAskedInVain(group),
     );
     const isMissed = ({ clusterId }: Group): boolean =>
       held(`${node.group?.clusterId} misses ${clusterId}`);
@@ -239,8 +245,6 @@ export class Needs {
       (isForAllSlots || ofSlots('unserved') || concerned.some(isMissed));
     const holders = concerned.filter(({ clusterId }) => ofSlots(clusterId));
     const spansGroups = holders.length > 1;
-    // A script that declares no key begins in its node's group.
-    const isKeyless = commands.some(([name, , keys]) => name === 'EVAL' && keys === '0');
     const lacksRoom = (holders.length === 0 || isKeyless ? groups : holders).some(({ clusterId }) =>
       held(`${clusterId} short`),
     );
@@ -275,6 +279,10 @@ export class Needs {
       return [SLOTS[TAGS.indexOf(key[1])], ...ruled];
     });
   }
+}
+
+function goesHome([name, , keys]: Words): boolean {
+  return name === 'AUTH' || (/^(EVAL|FCALL)/.test(name) && keys === '0');
 }
 
 function isTagged(word: string): boolean {

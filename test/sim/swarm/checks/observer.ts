@@ -48,6 +48,8 @@ export class Observer {
       this.#checkFiles(node);
       this.#supervise(node);
     }
+    for (const { name, exitCode } of this.#run.fleet.gateways)
+      if (exitCode !== null) this.#run.fail('exit', `${name} exited with status ${exitCode}`);
     this.#run.simulation.after(POLL, () => this.#poll());
   }
 

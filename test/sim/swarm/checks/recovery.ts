@@ -8,6 +8,7 @@ import type { Feature } from '../feature.ts';
 import type { Group } from '../fleet.ts';
 import { slotOf, TAGS } from '../keys.ts';
 import type { Run } from '../run.ts';
+import { whatGatewaysLack } from './gateways.ts';
 import { whatIsLeftOver } from './leftovers.ts';
 import { whatIsMiscounted } from './subscribers.ts';
 
@@ -32,6 +33,7 @@ export async function recover(run: Run, features: readonly Feature[]): Promise<v
       (await whatStatusFinds(run)) ??
       whatIsUnsettled(run) ??
       whatIsMiscounted(run) ??
+      whatGatewaysLack(run) ??
       (run.isEnding ? whatIsLeftOver(run) : null);
     if (lack === null) break;
     run.say(`not recovered: ${lack}`);

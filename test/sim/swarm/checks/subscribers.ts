@@ -16,9 +16,13 @@ export function whatIsMiscounted({ fleet }: Run): string | null {
     if (!leaders.every(Boolean)) continue;
     for (const channel of CHANNELS) {
       const found = server.pubsub.inCluster.count('channel', channel);
-      const expected = [server, ...leaders]
-        .map(({ pubsub }) => pubsub.subscriptions.count('channel', channel))
-        .reduce((sum, count) => sum + count);
+      // Every group has the subscribers of all gateways, so those count only in the node's own.
+      const expected = leaders
+        .map(
+          ({ pubsub: { subscriptions } }) =>
+            subscriptions.count('channel', channel) - subscriptions.atGateways('channel', channel),
+        )
+        .reduce((sum, count) => sum + count, server.pubsub.subscriptions.count('channel', channel));
       if (found !== expected)
         return `${name} counts ${found} subscribers of ${channel}, and the groups ${expected}`;
     }

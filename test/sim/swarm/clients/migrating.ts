@@ -57,7 +57,7 @@ export const migrate: Feature = {
     target.isForeign = true;
     target.boot();
     await insist(run, target, 'RAFT.CLUSTER', 'INIT');
-    const connections = [new Connection(run, random), new Connection(run, random)];
+    const connections = [0, 1].map(() => new Connection(run, random, { needsNode: true }));
     let count = 0;
     await repeat(run, random, 200, () =>
       migrateOne(

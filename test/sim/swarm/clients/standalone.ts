@@ -128,7 +128,7 @@ export const standaloneCache: Feature = {
       const numbers = [reader.number, listener.number];
       const isBroken = () =>
         [reader, listener].some((one, i) => !one.isOpen || one.number !== numbers[i]) ||
-        [node, on.node].some(({ isVoter }) => !isVoter);
+        [node, on.node].some(({ isServing }) => !isServing);
       const key = `${run.keys.prefix(pick(random, TAGS))}cached`;
       cached.add(key);
       if (on.value !== 'OK' || (await reader.call('GET', key)).error !== '') return;

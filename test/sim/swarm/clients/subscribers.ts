@@ -45,7 +45,7 @@ class Subscriber {
     const greeting = () => [['HELLO', '3'], ...subscribe];
     this.connection = new Connection(run, random, {
       node,
-      isStandalone: random.chance(0.6),
+      isStandalone: node.isGateway || random.chance(0.6),
       push,
       greeting,
       client: 'subscriber',
@@ -61,19 +61,20 @@ async function subscribe(run: Run, random: Prng, key: string, at: Node): Promise
   const subscriber = new Subscriber(run, random, key, at);
   const ping = await subscriber.connection.call('PING');
   const { node, isStandalone } = ping;
-  if (hasSucceeded(ping) && node.isVoter && hasJoined(node) && isAtLevelFour(run))
+  if (hasSucceeded(ping) && node.isServing && hasJoined(node) && isAtLevelFour(run))
     return [Object.assign(subscriber, { node, isStandalone, since: run.now })];
   subscriber.connection.close();
   return [];
 }
 
-function isServing({ fleet }: Run, { isVoter, isWitness, machine, group }: Node): boolean {
-  return isVoter && !isWitness && !machine.isPaused && isInCluster(fleet, group);
+function takesSubscribers({ fleet }: Run, node: Node): boolean {
+  const { isServing, isGateway, isWitness, machine, group } = node;
+  return isServing && !isWitness && !machine.isPaused && (isGateway || isInCluster(fleet, group));
 }
 
 /** A new group is a cluster of its own until it has the slot map, even if the others know it already. */
-function hasJoined({ group }: Node): boolean {
-  return group.slots !== null || group.holdsAll;
+function hasJoined({ group, isGateway }: Node): boolean {
+  return isGateway || group.slots !== null || group.holdsAll;
 }
 
 /** A node that lags may not know yet that its group has given slots away. */
@@ -104,8 +105,8 @@ export const subscribers: Feature = {
     await repeat(run, random, 60, async () => {
       if (random.chance(0.02)) open.find(({ missing }) => missing.length === 0)?.connection.close();
       open = open.filter(({ connection }) => connection.isOpen);
-      const free = run.fleet.nodes.filter(
-        (node) => isServing(run, node) && open.every((one) => one.node !== node),
+      const free = run.fleet.servers.filter(
+        (node) => takesSubscribers(run, node) && open.every((one) => one.node !== node),
       );
       for (const node of shuffled(random, free).slice(0, most - open.length))
         open.push(...(await subscribe(run, random, key, node)));
@@ -119,7 +120,7 @@ export const subscribers: Feature = {
           ])
         : pick(random, [[publish], [publish], inTransaction([publish])]);
       const sent = await lastOf(publisher, commands);
-      if (!hasSucceeded(sent) || !sent.node.isVoter) return;
+      if (!hasSucceeded(sent) || !sent.node.isServing) return;
       for (const { owed, isStandalone, node } of open) {
         // The main port has the notifications of its own group only.
         if (!isWrite) owed.push(`message ${text}`, `pmessage ${text}`);

@@ -52,7 +52,7 @@ function watchConnections(run: Run): void {
 
 /** Step 2 of "Enable TLS without downtime". It excuses no error. */
 async function encryptLinks(run: Run, random: Prng): Promise<void> {
-  for (const node of run.fleet.nodes) {
+  for (const node of run.fleet.servers) {
     await run.hold(random.below(2000));
     run.stir();
     node.settings['tls-cluster'] = 'yes';

@@ -35,7 +35,10 @@ export async function defineUser(
   connection.close();
   const idOf = ({ replica }: Node): string => `${replica?.clusterId} ${replica?.self}`;
   const members = isUndisturbed(run, start) ? run.fleet.nodes.map(idOf) : [];
-  return (node) => node.isVoter && !run.harmed.has(node) && members.includes(idOf(node));
+  const knows = (node: Node): boolean =>
+    node.isVoter && !run.harmed.has(node) && members.includes(idOf(node));
+  // A gateway may have its users from any of them.
+  return (node) => (node.isGateway ? run.fleet.nodes.every(knows) : knows(node));
 }
 
 /** Version `n` of the user has the password `pw<n>`, and may write the keys that end in `granted<n>`. */
@@ -68,9 +71,9 @@ function anyWrite(random: Prng, name: string): Words[] {
  * A leader commits without a member that has no room for entries, on its disk or under its log's limit.
  * That member keeps its old users meanwhile (docs/users.md, "Lagging and restarted nodes").
  */
-function keepsUp({ isVoter, group, replica }: Node): boolean {
+function keepsUp({ isServing, group, replica }: Node): boolean {
   if ((replica?.snapshots.appends.count ?? 0) > 0) return false;
-  return isVoter && group?.leader?.replica?.space.isLeftBehind(replica?.self) !== true;
+  return isServing && group?.leader?.replica?.space.isLeftBehind(replica?.self) !== true;
 }
 
 async function changeAndTry(

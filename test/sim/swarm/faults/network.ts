@@ -63,7 +63,13 @@ export const partition: Feature = {
   weight: 2,
   async run(run, random) {
     await moment(run, random);
-    return separate(run, anySide(run, random), duration(random), { isOneWay: random.chance(0.2) });
+    const [side, length] = [anySide(run, random), duration(random)];
+    // A gateway is on either side, or reaches both.
+    const others = run.fleet.servers.filter(({ isGateway }) => !isGateway || random.chance(0.5));
+    const beside = others.filter(
+      ({ isGateway }) => isGateway && side.length > 0 && random.chance(0.5),
+    );
+    return separate(run, [...side, ...beside], length, { others, isOneWay: random.chance(0.2) });
   },
 };
 
@@ -76,7 +82,7 @@ export const isolation: Feature = {
     const node = anyNode(run, random);
     if (node === undefined) return false;
     const end = run.availability.impair([node]);
-    const others = [...run.fleet.nodes, run.clientMachine];
+    const others = [...run.fleet.servers, run.clientMachine];
     await separate(run, [node], 500 + random.below(4000), { others });
     end();
   },
@@ -126,7 +132,7 @@ export const reset: Feature = {
     await moment(run, random);
     const node = anyNode(run, random);
     const how = pick(random, ['both', 'both', 'half-open', 'swallow'] as const);
-    const others = run.fleet.nodes.filter((other) => other !== node && random.chance(0.7));
+    const others = run.fleet.servers.filter((other) => other !== node && random.chance(0.7));
     if (node === undefined || others.length === 0) return false;
     disconnect(run, node, others, how);
   },

@@ -16,7 +16,7 @@ export const slowLinks: Feature = {
     const { network } = run.simulation;
     const slowdowns = run.state(newSlowdowns);
     const setAll = (draw: () => number): void => {
-      const names = run.fleet.all.map(({ name }) => name);
+      const names = [...run.fleet.all, ...run.fleet.allGateways].map(({ name }) => name);
       for (const [i, a] of names.entries()) {
         for (const b of names.slice(0, i)) {
           const delay = draw();

@@ -59,6 +59,12 @@ export function anyNode(run: Run, random: Prng): Node | undefined {
   return leader !== undefined && random.chance(0.5) ? leader : pick(random, running);
 }
 
+/** Where an aimed fault's client connects: mostly to a gateway if there is one, and else to this node. */
+export function orGateway(run: Run, random: Prng, node: Node | undefined): Node | undefined {
+  const serving = run.fleet.gateways.filter(({ isServing }) => isServing);
+  return serving.length > 0 && random.chance(0.7) ? pick(random, serving) : node;
+}
+
 /** Mostly around an election timeout; sometimes longer than any client waits. */
 export function duration(random: Prng): number {
   return random.chance(0.2) ? 5000 + random.below(15_000) : anyScale(random, 100, 5000);

@@ -74,6 +74,11 @@ export class Probes {
     this.#watchProxy(node);
   }
 
+  /** Begins to watch a gateway's process. It has no log, so only its proxy makes promises. */
+  attachGateway(gateway: Node): void {
+    if (gateway.server !== null) this.#watchLinks(gateway);
+  }
+
   /** All members of the group have gone back to older files, which voids what they have promised. */
   forget(group: Group): void {
     this.#groups.delete(group);
@@ -144,18 +149,24 @@ export class Probes {
 
   #watchProxy(node: Node): void {
     const { server } = node;
-    const { proxy, services, dispatcher } = server;
-    const proxying = this.#proxying;
-    const known = new WeakSet();
-    after(services.sharding.links, 'linkTo', (link) => {
-      if (!known.has(link)) proxying.opened(node, link, { node: link.origin, incarnation: 0 });
-      known.add(link);
-    });
+    const { proxy, dispatcher } = server;
+    this.#watchLinks(node);
     before(server.sessions, 'newSession', (client) => {
       if (client.kind !== 'proxy') return;
       const received = new Map<number, ProxyCommandHead>();
       this.#received.set(client, received);
       before(client, 'receive', ({ head }) => received.set(head.request, head));
+    });
+    before(dispatcher, 'readHere', (read) => this.#proxying.readsHere(node, proxy.member, read));
+  }
+
+  #watchLinks(node: Node): void {
+    const { proxy } = node.server;
+    const proxying = this.#proxying;
+    const known = new WeakSet();
+    after(proxy.routing.links, 'linkTo', (link) => {
+      if (!known.has(link)) proxying.opened(node, link, { node: link.origin, incarnation: 0 });
+      known.add(link);
     });
     before(proxy, 'decided', (link, command, verdict) =>
       proxying.decided(node, link, command, verdict),
@@ -163,7 +174,6 @@ export class Probes {
     before(proxy, 'replied', (link, command, { status }) => {
       if (REFUSALS.includes(status)) proxying.decided(node, link, command, 'resend');
     });
-    before(dispatcher, 'readHere', (read) => proxying.readsHere(node, proxy.member, read));
   }
 
   #watchReads(node: Node): void {

@@ -1,5 +1,6 @@
 import type { Bug, Bugs } from './bug.ts';
 import { DEPLOYMENT_BUGS } from './deployments.ts';
+import { GATEWAY_BUGS } from './gateways.ts';
 import { INVARIANT_BUGS } from './invariants.ts';
 import { PATCHES } from './patches.ts';
 import { SERVING_BUGS } from './serving.ts';
@@ -12,6 +13,7 @@ export const BUGS: Bugs = {
   ...SERVING_BUGS,
   ...INVARIANT_BUGS,
   ...DEPLOYMENT_BUGS,
+  ...GATEWAY_BUGS,
   ...STORAGE_BUGS,
 };
 

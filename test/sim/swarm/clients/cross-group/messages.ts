@@ -41,12 +41,12 @@ export const crossMessages: Feature = {
     });
     const mayMiss = ({ node, start }: Result): boolean =>
       !subscriber.isOpen ||
-      !node.isVoter ||
-      skippedAt >= start ||
+      !node.isServing ||
+      (skippedAt >= start && !node.isGateway) ||
       run.conditions.held(['no-holder'], start);
     await repeat(run, random, 60, async () => {
       const ping = await subscriber.call('PING');
-      if (!hasSucceeded(ping) || !ping.node.isVoter) return;
+      if (!hasSucceeded(ping) || !ping.node.isServing) return;
       const text = `${++count}`;
       const store = ['DEL', `${spreadPrefix(pick(random, TAGS))}result`];
       const sent = await lastOf(publisher, inTransaction([store, ['PUBLISH', 'results', text]]));
@@ -57,7 +57,7 @@ export const crossMessages: Feature = {
       // A machine that has died silently leaves its connections open until they are used.
       if (!(await inTime(run, isSettled))) await subscriber.call('PING');
       // A member that is left behind, as after failed snapshots, delivers when it catches up.
-      if (!isSettled() && ping.node.replica.applied >= committed)
+      if (!isSettled() && (ping.node.isGateway || ping.node.replica.applied >= committed))
         run.fail('history', `the message of ${described(sent)} misses ${ping.node.name}`);
       if (!mayMiss(ping)) run.count('messages heard');
     });

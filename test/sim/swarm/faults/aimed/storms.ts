@@ -13,7 +13,7 @@ import type { Run } from '../../run.ts';
 import { slowSyncs } from '../disks.ts';
 import { disconnect, separate } from '../network.ts';
 import { keepDown } from '../processes.ts';
-import { awaitGroupOf, hasSeveralNodes, hasSpareCopy, tagsOf } from '../targets.ts';
+import { awaitGroupOf, hasSeveralNodes, hasSpareCopy, orGateway, tagsOf } from '../targets.ts';
 import { fillLog } from './elections.ts';
 import { compact, LOOK } from './strikes.ts';
 
@@ -38,7 +38,7 @@ class Senders {
   }
 
   send(node: Node, tags: readonly string[]): void {
-    if (this.#busy.has(node) || !node.isVoter) return;
+    if (this.#busy.has(node) || !node.isServing) return;
     if (!this.#clients.has(node))
       this.#clients.set(node, new JournalClient(this.#run, this.#random, node));
     this.#busy.add(node);
@@ -137,7 +137,8 @@ export const electionStorm: Feature = {
       const others = nodes.filter((node) => node !== leader);
       if (others.length === 0) break;
       const syncs = slowSome(run, random, group, pick(random, [0, 0, 0.4]));
-      for (const node of [leader, others.at(-1)]) senders.send(node, tagsOf(group).slice(0, 2));
+      for (const node of [leader, orGateway(run, random, others.at(-1))])
+        senders.send(node, tagsOf(group).slice(0, 2));
       await run.sleep(random.float() * pick(random, [0, 2]));
       await pick(random, hasLeases ? UPSETS_UNDER_LEASES : UPSETS)(run, random, leader, others);
       await syncs;
@@ -171,10 +172,8 @@ export const linkStorm: Feature = {
       const group = await awaitGroupOf(run, random, 1);
       if (group === undefined) break;
       const { leader } = group;
-      const node = pick(
-        random,
-        run.fleet.nodes.filter((one) => one.isVoter && one !== leader),
-      );
+      const others = run.fleet.nodes.filter((one) => one.isVoter && one !== leader);
+      const node = orGateway(run, random, pick(random, others));
       if (node === undefined) break;
       senders.send(node, random.chance(0.5) ? TAGS : tagsOf(group));
       // A transaction's later steps come after some entries.
@@ -201,7 +200,7 @@ export const clientRace: Feature = {
     const voters = run.fleet.nodes.filter(({ isVoter }) => isVoter);
     if (voters.length === 0) return false;
     const send = async (reads: number): Promise<void> => {
-      const client = new JournalClient(run, random, pick(random, voters));
+      const client = new JournalClient(run, random, orGateway(run, random, pick(random, voters)));
       for (let left = RACE_ROUNDS; left > 0 && !run.isCalming; left--) {
         await client.send({ reads, scripts: 0, least: reads === 1 ? 6 : 2 });
         await run.sleep(random.float() * 2);

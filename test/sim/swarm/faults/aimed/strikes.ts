@@ -27,7 +27,7 @@ function lasting(random: Prng, longShare = 0.1): number {
 
 /** The node starts again from a snapshot of this moment, or from its log. */
 async function crash(run: Run, random: Prng, node: Node): Promise<unknown> {
-  if (random.chance(0.3)) await compact(run, node);
+  if (random.chance(0.3) && !node.isGateway) await compact(run, node);
   return keepDown(run, random, [node], lasting(random));
 }
 
@@ -56,7 +56,7 @@ export function delayCommit(run: Run, random: Prng, node: Node): Promise<unknown
 }
 
 async function reset(run: Run, random: Prng, node: Node): Promise<void> {
-  const others = run.fleet.nodes.filter((other) => other !== node);
+  const others = run.fleet.servers.filter((other) => other !== node);
   disconnect(run, node, others, pick(random, ['both', 'both', 'half-open']));
 }
 

@@ -9,7 +9,7 @@ import type { Run } from '../../run.ts';
 import { hasStandalonePort, levelOf } from '../../settings.ts';
 import { disconnect, separate } from '../network.ts';
 import { keepDown } from '../processes.ts';
-import { awaitGroupOf, tagsOf } from '../targets.ts';
+import { awaitGroupOf, orGateway, tagsOf } from '../targets.ts';
 import {
   awaitMoment,
   compact,
@@ -36,10 +36,8 @@ export const inBatch: Feature = {
   check: journals.check,
   async run(run, random) {
     const group = await awaitGroupOf(run, random, 1);
-    const node = pick(
-      random,
-      run.fleet.nodes.filter((one) => one.isVoter && one.group !== group),
-    );
+    const others = run.fleet.nodes.filter((one) => one.isVoter && one.group !== group);
+    const node = orGateway(run, random, pick(random, others));
     if (group === undefined || node === undefined) return false;
     const client = new JournalClient(run, random, node);
     await client.connection.call('PING');
@@ -155,7 +153,8 @@ async function strikeTransaction(run: Run, random: Prng, aims = AIMS): Promise<b
   const voters = run.fleet.nodes.filter(({ isVoter }) => isVoter);
   const followers = voters.filter(({ leads }) => !leads);
   const { stage, needsFollower, isWide, hit } = pick(random, aims);
-  const coordinator = pick(random, needsFollower && followers.length > 0 ? followers : voters);
+  const nodes = needsFollower && followers.length > 0 ? followers : voters;
+  const coordinator = orGateway(run, random, pick(random, nodes));
   if (coordinator === undefined) return false;
   // The other clients may not write across groups just now. A pipeline runs as one transaction too.
   const client = new JournalClient(run, random, coordinator);

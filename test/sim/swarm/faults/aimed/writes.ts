@@ -8,7 +8,7 @@ import type { Run } from '../../run.ts';
 import { slowSyncs } from '../disks.ts';
 import { disconnect, separate } from '../network.ts';
 import { keepDown, keepPaused } from '../processes.ts';
-import { awaitGroupOf, hasSeveralNodes, tagsOf } from '../targets.ts';
+import { awaitGroupOf, hasSeveralNodes, orGateway, tagsOf } from '../targets.ts';
 import { compact, type Moment, proxyTimeout, RESETS, strikeAt } from './strikes.ts';
 
 /**
@@ -75,10 +75,8 @@ export const inWrite: Feature = {
     const group = await awaitGroupOf(run, random, 1);
     if (group === undefined) return false;
     const voters = run.fleet.nodes.filter(({ isVoter }) => isVoter);
-    const node = pick(
-      random,
-      random.chance(0.7) ? group.nodes.filter((one) => voters.includes(one)) : voters,
-    );
+    const near = random.chance(0.7) ? group.nodes.filter((one) => voters.includes(one)) : voters;
+    const node = orGateway(run, random, pick(random, near));
     const isSpare = node.group === group && !node.leads && group.voters.length > 2;
     if (isSpare && random.chance(0.4)) return missEntries(run, random, group, node);
     if (node.leads && node.group === group && group.voters.length > 2 && random.chance(0.5))
