@@ -57,7 +57,9 @@ export class ClusterMap implements Routes {
   /** Whether the directory is from this cluster. The first one decides which cluster that is. */
   isOfCluster(directory: Directory): boolean {
     if (this.routes === null) return true;
-    const named = [directory, ...(directory.map?.groups ?? [])].map(({ cluster }) => cluster);
+    // A restored copy still has the records of the original groups, but without their addresses.
+    const linked = directory.map?.groups.filter(({ nodes }) => nodes.length > 0) ?? [];
+    const named = [directory, ...linked].map(({ cluster }) => cluster);
     return this.groups.some((group) => named.includes(this.clusterOf(group)));
   }
 

@@ -79,10 +79,12 @@ export class GatewayRequests {
     return mayRise ? LOADING : new LevelError(raftGateway, node.level);
   }
 
-  #groupRefusal({ keyspace }: Replica): ErrorReply | null {
+  #groupRefusal({ keyspace, clusterId }: Replica): ErrorReply | null {
     const { store, quarantine, definitions } = this.#groups;
     if (store.isApart) return APART;
-    if (store.isAwaited) return LOADING;
+    // Until a restored group has renewed its own record, its map leads to the original cluster.
+    const own = keyspace.slots?.group(keyspace.slots.state.self);
+    if (store.isAwaited || (own?.cluster ?? clusterId) !== clusterId) return LOADING;
     const lacksUsers = keyspace.slots !== null && definitions.keepsOut(keyspace, keyspace.slots);
     return quarantine.refusal ?? (lacksUsers ? NO_USERS : null);
   }

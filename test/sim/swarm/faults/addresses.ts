@@ -4,7 +4,6 @@ import { isNamed, isSafeToLose, naming, removing } from '../actions/members.ts';
 import { admin } from '../admin.ts';
 import type { Feature } from '../feature.ts';
 import type { Node } from '../fleet.ts';
-import { restartGateways } from '../gateways/gateway.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { awaitTarget, moment } from './targets.ts';
@@ -147,7 +146,6 @@ export const readdress: Feature = {
         if (hasNoneStayed || needsOperator) await introduce(run, random, nodes);
       } while (!(await run.tasks.until(() => areFound(run) && haveStarted(), 5000, 100)));
     });
-    if (kind === 'all') restartGateways(run);
     for (const end of ends) end();
     moves.isOpen = false;
     run.count('clusters readdressed');

@@ -4,7 +4,6 @@ import { isSafeToLose } from '../actions/members.ts';
 import { admin } from '../admin.ts';
 import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
-import { restartGateways } from '../gateways/gateway.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { lostGroup } from './losses.ts';
@@ -86,8 +85,6 @@ export const lostMajority: Feature = {
     Object.assign(node.group, { slots, lastSlots: slots ?? group.lastSlots, isImporting });
     const live = fleet.groups.find((other) => other !== node.group && other.slots)?.leader;
     if (live !== undefined) await admin(run, ['cluster', 'create', live.at, node.at]);
-    // No other group can tell the gateways of the new Raft cluster.
-    else restartGateways(run);
     for (const end of ends) end();
     run.count('groups recovered');
     return true;
