@@ -9,6 +9,7 @@ import { anyNode, awaitTarget, duration, moment } from '../faults/targets.ts';
 import type { Feature } from '../feature.ts';
 import type { Settings } from '../fleet.ts';
 import { TAGS } from '../keys.ts';
+import { POLL } from '../periods.ts';
 import { anyScale, between, pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { hasStandalonePort, levelOf } from '../settings.ts';
@@ -53,7 +54,7 @@ function checkGap(run: Run, name: string, line: string): void {
   if (!node?.isGateway) return;
   const span = { node, start: now - RELINK, end: now };
   if (availability.wasNodeDown(span) || availability.wasDown(fleet.groups, span)) return;
-  if (!conditions.held(['no-holder'], span.start))
+  if (!conditions.held(['no-holder', 'cold-start'], span.start))
     run.fail('error', `${name} has reached all groups, and logs: ${line.replace(/.* [#*] /, '')}`);
 }
 
@@ -72,6 +73,20 @@ async function countCopies(run: Run, random: Prng, connection: Connection): Prom
   run.count('copies counted');
   if (value < least || value > most)
     run.fail('history', `WAIT counts ${value} copies at ${node.name}, and not ${least} to ${most}`);
+}
+
+/** The operator restarts a gateway that has lost its cluster, with the current addresses. */
+async function supervise(run: Run): Promise<void> {
+  for (; !run.isEnding; await run.sleep(POLL)) {
+    for (const gateway of run.fleet.gateways) {
+      gateway.learn();
+      if (!gateway.isStranded) continue;
+      run.say(`${gateway.name} is restarted with the current addresses`);
+      run.count('gateways stranded');
+      gateway.crash('kill');
+      gateway.restart();
+    }
+  }
 }
 
 /** Waits for a gateway that serves, and lets `hit` strike it. */
@@ -127,7 +142,10 @@ export const gateways: Feature = {
   setUp,
   async run(run, random) {
     const connection = new Connection(run, random, { isStandalone: true });
-    await repeat(run, random, 400, () => countCopies(run, random, connection));
+    await Promise.all([
+      repeat(run, random, 400, () => countCopies(run, random, connection)),
+      supervise(run),
+    ]);
     connection.close();
   },
 };

@@ -2,6 +2,7 @@ import { isOwnOfGateway } from '../../../../src/config/gateway/parameters.ts';
 import { withNeighbours } from '../../gateway/gateway.ts';
 import { isInCluster } from '../checks/observer.ts';
 import { type Group, Node, type Settings } from '../fleet.ts';
+import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
 
 /** Of the nodes' own parameters, these would give a gateway a login or a port that it has no use for. */
@@ -11,8 +12,10 @@ const LEFT_OUT = /^(requirepass|masterauth|http-port)$/;
 export class Gateway extends Node {
   readonly #run: Run;
   readonly #login: Settings;
-  /** The nodes whose addresses its process was started with. */
-  seeds: readonly Node[] = [];
+  /** The addresses that its process was started with. */
+  #seeds: readonly string[] = [];
+  /** The addresses and the Raft clusters that this process has had the chance to hear of. */
+  readonly #known: Set<string> = new Set();
   /** Hears of each of its processes. */
   onServer: () => void = () => {};
 
@@ -52,35 +55,60 @@ export class Gateway extends Node {
     return this.server?.services.gateway.infoFields()[0][1];
   }
 
-  /** Its first process must find the cluster from one address. Later ones get all that are current. */
-  override boot(): void {
-    const { fleet, simulation } = this.#run;
-    const members = fleet.nodes.filter(
-      ({ group, isWitness }) => group !== null && !isWitness && isInCluster(fleet, group),
+  /** The servers that can tell it of the cluster. */
+  get #members(): Node[] {
+    const { fleet } = this.#run;
+    return fleet.nodes.filter(
+      ({ group, isEmpty, isWitness }) =>
+        fleet.groups.includes(group) && !isEmpty && !isWitness && isInCluster(fleet, group),
     );
-    const isFirst = this.seeds.length === 0 && this.#run.stirredAt === 0;
-    this.seeds = isFirst ? [members[simulation.random.below(members.length)]] : members;
-    if (this.seeds.length === 0) this.seeds = fleet.nodes;
+  }
+
+  /** The first process of a run must find the cluster from one address. Later ones get all that are current. */
+  override boot(): void {
+    const { fleet, simulation, stirredAt } = this.#run;
+    const members = this.#members;
+    const some = stirredAt === 0 ? [pick(simulation.random, members)] : members;
+    this.#seeds = (some.length > 0 ? some : fleet.nodes).map(({ at }) => at);
+    this.#known.clear();
     super.boot();
     this.machine.call(() => this.onServer());
+  }
+
+  /** Notes what the leaders must have told it. This does not rely on what it has really kept. */
+  learn(): void {
+    const { fleet, availability } = this.#run;
+    if (this.server === null || this.machine.isPaused) return;
+    for (const { group: id, failure } of this.server.services.gateway.links()) {
+      const leader = fleet.groups.find((group) => group.id === id)?.leader;
+      if (failure !== null || !leader || !availability.serves(leader.group, this)) continue;
+      const { clusterId, raft, keyspace } = leader.replica;
+      const records = keyspace.slots?.state.groups ?? [];
+      const nodes = [...raft.configuration.members, ...records.flatMap((record) => record.nodes)];
+      for (const { host, port } of nodes) this.#known.add(`${host}:${port}`);
+      for (const { cluster = clusterId } of [{}, ...records]) this.#known.add(cluster);
+    }
+  }
+
+  /**
+   * The cluster works, but no member is at an address that the gateway knows, or none can show that it
+   * belongs to a Raft cluster that the gateway knows.
+   */
+  get isStranded(): boolean {
+    const members = this.#members;
+    const knows = (id: string): boolean => this.#known.has(id) || this.#known.size === 0;
+    const isFound = ({ at, group }: Node): boolean =>
+      (this.#seeds.includes(at) || this.#known.has(at)) &&
+      (knows(group.clusterId) || group.slots?.state.groups.some(({ cluster }) => knows(cluster)));
+    const works = members.some(({ replica }) => replica?.servesReads);
+    return this.machine.running && works && !members.some(isFound);
   }
 
   protected override get startSettings(): Settings {
     const own = Object.entries(this.settings).filter(
       ([name]) => isOwnOfGateway(name) && !LEFT_OUT.test(name),
     );
-    const gateway = this.seeds.map(({ at }) => at).join(' ');
+    const gateway = this.#seeds.join(' ');
     return { ...Object.fromEntries(own), ...this.#login, gateway, bind: '127.0.0.1' };
   }
-}
-
-/** docs/gateway.md: the operator restarts gateways that cannot follow their cluster. */
-export function restartGateways(run: Run): void {
-  for (const gateway of run.fleet.gateways) {
-    if (!gateway.machine.running) continue;
-    run.say(`${gateway.name} is restarted with the current addresses`);
-    gateway.crash('kill');
-    gateway.restart();
-  }
-  run.observer.look();
 }
