@@ -6,7 +6,7 @@ import type { Renames } from '../../../commands/policy/renames.ts';
 import { IS_GATEWAY_TEXT } from '../../../commands/raft/gateway.ts';
 import type { NameAndValue } from '../../../config/config.ts';
 import type { Args } from '../../../resp/args.ts';
-import { ErrorReply, isError, NO_REPLY, OK, type Reply } from '../../../resp/reply.ts';
+import { EncodedReply, ErrorReply, isError, NO_REPLY, OK, type Reply } from '../../../resp/reply.ts';
 import type { Core } from '../../../server/feature.ts';
 import { LocalServices, ServerContext } from '../../../server/local/context.ts';
 import type { Waits } from '../../../server/local/view.ts';
@@ -129,6 +129,13 @@ export class GatewayPort implements PortHandler {
 
   /** The confirmations stay behind a placeholder until no message can be missed any more. */
   #subscribe(command: LocalCommand, context: LocalContext, args: Args): Reply | Deferred {
+    const { confirmations } = (context.session as Session).replies;
+    // In a transaction they are collected for the reply of EXEC, which then waits.
+    if (confirmations !== null) {
+      const reply = command.run(context, args);
+      const whole = reply instanceof Deferred ? new EncodedReply(confirmations.view()) : reply;
+      return new Postponed((done) => this.#parts.confirmSubscriptions(() => done(whole)));
+    }
     const { session } = context;
     const count = (step: number): void => {
       this.#unconfirmed.set(session, (this.#unconfirmed.get(session) ?? 0) + step);
