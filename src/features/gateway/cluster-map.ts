@@ -72,8 +72,8 @@ export class ClusterMap implements Routes {
       this.#found.clear();
       this.home = group;
     }
-    for (const [other, known] of this.#told)
-      if (known.cluster === cluster) this.#told.delete(other);
+    for (const all of [this.#told, this.#found])
+      for (const [other, known] of all) if (known.cluster === cluster) all.delete(other);
     this.#told.set(group, directory);
     this.#found.delete(group);
     this.#rebuild();

@@ -167,6 +167,7 @@ export class Leaders implements LinkTargets, LinkWatcher {
       this.links.linkTo(group).renew(state.text, this.#host.settings.raftElectionTimeout);
       return;
     }
+    this.links.rename(group, state.directory.group);
     this.#states.set(state.directory.group, state);
     map.told(state.directory);
     if (state.directory.group === map.home) mirror.takeState(state);

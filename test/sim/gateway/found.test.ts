@@ -3,9 +3,14 @@ import t from 'tap';
 import { ClusterMap } from '../../../src/features/gateway/cluster-map.ts';
 import { copyFolder, saveGroup } from '../swarm/actions/backups.ts';
 import { admin } from '../swarm/admin.ts';
+import { whatGatewaysLack } from '../swarm/checks/gateways.ts';
+import { inTransaction } from '../swarm/clients/commands.ts';
 import { sendTo } from '../swarm/clients/direct.ts';
+import { Connection } from '../swarm/connection.ts';
+import { lostMajority } from '../swarm/faults/lost-majority.ts';
+import { gateways } from '../swarm/gateways/features.ts';
 import { story } from '../swarm/story.ts';
-import { oneGroup } from './gateway.ts';
+import { oneGroup, severalGroups } from './gateway.ts';
 
 t.test('a gateway uses its certificates to find the cluster', (t) => {
   const files = ['--tls-cert-file', 'ca/node.crt', '--tls-key-file', 'ca/node.key'];
@@ -49,3 +54,57 @@ t.test('no directory of a restored copy leads a gateway from the original cluste
       t.equal(groups.find(({ id }) => id === group).cluster, cluster);
   }),
 );
+
+t.test(
+  'no message comes twice when a recovered group stops being sharded, and so gets a new id',
+  (t) =>
+    story(
+      t,
+      { groups: [1, 1] },
+      async (run) => {
+        const { random } = run.simulation;
+        run.hasRemovals = true;
+        await lostMajority.run(run, random);
+        const { leader } = run.fleet.groups.find(({ id, clusterId }) => id !== clusterId);
+        const other = run.fleet.groups.find((group) => group !== leader.group);
+        await run.sleep(1000);
+        await gateways.setUp(run, random);
+        const heard = [];
+        const greeting = () => [['HELLO', '3'], ...inTransaction([['SUBSCRIBE', 'news']])];
+        const push = ({ items }) => items[0] === 'message' && heard.push(items[2]);
+        const client = new Connection(run, random, { isStandalone: true, greeting, push });
+        await admin(run, ['cluster', 'remove', leader.at, other.id]);
+        await client.call('PUBLISH', 'news', 'before');
+        t.equal((await run.ask(leader, 'RAFT.SLOTS', 'UNSHARD')).value, 'OK');
+        await run.sleep(1000);
+        await client.call('PUBLISH', 'news', 'after');
+        await run.sleep(1000);
+        t.same(heard, ['before', 'after']);
+        t.equal(client.number, 1);
+        t.equal(whatGatewaysLack(run), null);
+      },
+      { 'raft.standalone-port': '6400' },
+    ),
+);
+
+t.test('a subscription in a transaction is confirmed only when the leader has heard of it', (t) => {
+  const { simulation, cluster, start, through, atLeader } = oneGroup(2);
+  const gateway = start();
+  const [subscriber, publisher] = [through(gateway), atLeader()];
+  simulation.network.setExtraDelay(gateway.machine.name, cluster.leader().machine.name, 100);
+  const replies = subscriber.pipeline([['MULTI'], ['SUBSCRIBE', 'news'], ['EXEC']]);
+  t.same(replies, ['OK', 'QUEUED', [['subscribe', 'news', 1]]]);
+  t.equal(publisher.call('PUBLISH', 'news', 'x'), 1);
+  t.same(subscriber.next(), ['message', 'news', 'x']);
+  t.end();
+});
+
+t.test('a subscriber stays connected when the cluster stops being sharded', (t) => {
+  const { s, start, through, pass } = severalGroups(3, [1]);
+  const subscriber = through(start());
+  subscriber.call('SUBSCRIBE', 'news');
+  t.equal(s.call(s.leader(0), 'RAFT.SLOTS', 'UNSHARD'), 'OK');
+  pass(1000);
+  t.notOk(subscriber.isClosed);
+  t.end();
+});

@@ -20,7 +20,7 @@ import {
   FRAME_WATCHING,
 } from '../proxy/frames.ts';
 import type { GroupLink } from '../proxy/group-link.ts';
-import type { GroupLinks, LinkWatcher } from '../proxy/group-links.ts';
+import { type GroupLinks, type LinkWatcher, renameKey } from '../proxy/group-links.ts';
 import type { Routes } from '../slot-store.ts';
 import { wordsIn } from './change-sender.ts';
 import type { Position } from './recent-messages.ts';
@@ -230,7 +230,9 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
       this.#groups.set(group, watched);
       watched.isNew ||= isFirst;
       watched.heardAt = link.readyAt;
-      const cluster = this.#store.view?.group(group)?.cluster;
+      // A gateway goes on watching when sharding ends, and no map names the Raft cluster any more.
+      const { view } = this.#store;
+      const cluster = view === null ? watched.cluster : view.group(group)?.cluster;
       if ((watched.cluster ?? cluster) !== cluster) this.#missed(`group ${group} was restored`);
       watched.cluster = cluster;
       if (isChanged) this.ready(group, link);
@@ -301,6 +303,11 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     const { tracking } = this.#host.pubsub;
     if (hasTracked) tracking.forgetAcrossGroups();
     else if (watched !== undefined) tracking.changedElsewhere(null);
+  }
+
+  renamed(former: string, group: string): void {
+    renameKey(this.#groups, former, group);
+    renameKey(this.#positions, former, group);
   }
 
   frame(group: string, frame: Frame): void {

@@ -81,7 +81,8 @@ export interface GroupLinkEvents {
 export class GroupLink extends Link {
   readonly #host: GroupsHost;
   readonly #targets: LinkTargets;
-  readonly #group: string;
+  /** It changes when the group gets another id. */
+  group: string;
   readonly #locator: Locator;
   readonly #events: GroupLinkEvents;
   /** A random number, which stands for this node in the entries of that group. */
@@ -114,8 +115,8 @@ export class GroupLink extends Link {
     super();
     this.#host = host;
     this.#targets = targets;
-    this.#group = group;
-    this.#locator = new Locator(() => targets.addresses(group));
+    this.group = group;
+    this.#locator = new Locator(() => targets.addresses(this.group));
     this.#events = events;
     this.#watch = new SilenceWatch(host.settings);
     this.origin = FIRST_FOREIGN_NODE + (host.world.random.uint32() >>> 1);
@@ -372,7 +373,7 @@ export class GroupLink extends Link {
     });
     this.#connection = connection;
     const address = this.#address;
-    const check = this.#targets.introduction?.(this.#group);
+    const check = this.#targets.introduction?.(this.group);
     if (check === undefined) this.#upgrade(connection);
     else
       connection.send(check.question, (reply) => {
@@ -387,7 +388,7 @@ export class GroupLink extends Link {
   #upgrade(connection: Connection): void {
     const origin = [`${this.origin}`, `${this.#incarnation}`];
     const isInDoubt = [...this.unanswered.inOrder().values()].some(({ isWrite }) => isWrite);
-    connection.send(this.#targets.linkCommand(this.#group, origin, isInDoubt), (reply) => {
+    connection.send(this.#targets.linkCommand(this.group, origin, isInDoubt), (reply) => {
       if (connection !== this.#connection) return;
       if (reply instanceof SimpleString) this.#readFrames(connection);
       else this.#refused(isError(reply) ? reply : MALFORMED);

@@ -13,6 +13,13 @@ export interface LinkWatcher {
   ready?(group: string, link: GroupLink): void;
   frame(group: string, frame: Frame): void;
   lost?(group: string, hasTracked: boolean): void;
+  renamed?(former: string, group: string): void;
+}
+
+export function renameKey<T>(byGroup: Map<string, T>, former: string, group: string): void {
+  const value = byGroup.get(former);
+  byGroup.delete(former);
+  if (value !== undefined) byGroup.set(group, value);
 }
 
 /** This node's links to the leaders of the groups, which are open while they are used. */
@@ -32,27 +39,38 @@ export class GroupLinks {
 
   /** Opens it if there is none, and keeps it from being closed as idle. */
   linkTo(group: string): GroupLink {
-    let link = this.#links.get(group);
-    if (link === undefined) {
-      link = new GroupLink(this.#host, this.#targets, group, {
-        isOwnGroup: () =>
-          this.#host.node.mirror === null && group === this.#store.lastView?.state.self,
-        hasLeft: () => this.#store.lastView?.group(group)?.status === 'forgotten',
-        hasMoved: (slot) => (this.#store.routes?.destination(slot) ?? group) !== group,
-        ready: (ready) => {
-          for (const watcher of this.watchers) watcher.ready?.(group, ready);
-        },
-        frame: (frame) => {
-          for (const watcher of this.watchers) watcher.frame(group, frame);
-        },
-        lost: (hasTracked) => {
-          for (const watcher of this.watchers) watcher.lost?.(group, hasTracked);
-        },
-      });
-      this.#links.set(group, link);
-    }
+    const link = this.#links.get(group) ?? this.#open(group);
     link.usedAt = this.#host.now();
     return link;
+  }
+
+  #open(group: string): GroupLink {
+    const link: GroupLink = new GroupLink(this.#host, this.#targets, group, {
+      isOwnGroup: () =>
+        this.#host.node.mirror === null && link.group === this.#store.lastView?.state.self,
+      hasLeft: () => this.#store.lastView?.group(link.group)?.status === 'forgotten',
+      hasMoved: (slot) => (this.#store.routes?.destination(slot) ?? link.group) !== link.group,
+      ready: () => {
+        for (const watcher of this.watchers) watcher.ready?.(link.group, link);
+      },
+      frame: (frame) => {
+        for (const watcher of this.watchers) watcher.frame(link.group, frame);
+      },
+      lost: (hasTracked) => {
+        for (const watcher of this.watchers) watcher.lost?.(link.group, hasTracked);
+      },
+    });
+    this.#links.set(group, link);
+    return link;
+  }
+
+  /** A restored group gets another id when it stops being sharded. Its link, and all that is on it, goes on. */
+  rename(former: string, group: string): void {
+    const link = this.#links.get(former);
+    if (link === undefined || this.#links.has(group)) return;
+    link.group = group;
+    renameKey(this.#links, former, group);
+    for (const watcher of this.watchers) watcher.renamed?.(former, group);
   }
 
   /** Whether one of these links has that origin. A leader may have one to itself. */
