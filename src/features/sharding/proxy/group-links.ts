@@ -64,7 +64,7 @@ export class GroupLinks {
     return link;
   }
 
-  /** A restored group gets another id when it stops being sharded. Its link, and all that is on it, goes on. */
+  /** A restored group gets another id when it stops being sharded. Its link goes on under that. */
   rename(former: string, group: string): void {
     const link = this.#links.get(former);
     if (link === undefined || this.#links.has(group)) return;
