@@ -140,10 +140,12 @@ export class Connection {
   async #open(): Promise<Result | undefined> {
     const { greeting, push, isStandalone, node: given } = this.#options;
     const chosen = given ?? this.#redirect ?? this.#anyNode();
+    const hasPort = standalonePortOf(chosen) > 0;
+    const gateway = given === undefined || !hasPort ? this.#anyGateway() : undefined;
     this.#isStandalone =
-      standalonePortOf(chosen) > 0 &&
+      (hasPort || gateway !== undefined) &&
       (isStandalone ?? (given === undefined && this.#random.chance(0.8)));
-    const node = (this.#isStandalone && given === undefined && this.#anyGateway()) || chosen;
+    const node = (this.#isStandalone && gateway) || chosen;
     const port = standalonePortOf(node);
     this.#hidesOutages =
       this.#isStandalone &&

@@ -26,6 +26,7 @@ export function keepsAllKeys(draft: Pick<Draft, 'settings'>): boolean {
   return policyOf(draft) === 'noeviction';
 }
 
+/** It is 0 where only gateways have one. */
 export function hasStandalonePort({ settings }: Pick<Draft, 'settings'>): boolean {
   return settings['raft.standalone-port'] !== undefined;
 }
@@ -121,7 +122,12 @@ export const SETTINGS: readonly Setting[] = [
       )
         ? 1
         : 0.2,
-    draw: (random) => ({ 'raft.standalone-port': pick(random, ['6379', '6400', '6400']) }),
+    draw(random, { features }) {
+      // Gateways can stand in for the port, except for copies and the console.
+      const needsPort = features.some((name) => /^(standby|archive|key-browser)$/.test(name));
+      const isLeftOut = features.includes('gateways') && !needsPort && random.chance(0.5);
+      return { 'raft.standalone-port': isLeftOut ? '0' : pick(random, ['6379', '6400', '6400']) };
+    },
   },
   {
     chance: ({ features }) => (features.includes('key-browser') ? 1 : 0),

@@ -218,11 +218,7 @@ export class Needs {
     const ofSlots = (what: string): boolean => slots.some((slot) => held(`${slot} ${what}`));
     // A script that declares no key begins in its node's group.
     const isKeyless = commands.some(([name, , keys]) => name === 'EVAL' && keys === '0');
-    // A gateway has no group of its own, and uses its home for logins and such scripts.
-    const isOwn = (group: Group): boolean =>
-      node.isGateway
-        ? commands.some(goesHome) && held(`${node.name} at ${group.id}`)
-        : group === node.group;
+    const isOwn = (group: Group): boolean => this.#isOwn(group, commands, result);
     // A node has its slot map, users and scripts from the log of its own group.
     const concerned = [...this.#groups].filter((group) => isOwn(group) || ofSlots(group.clusterId));
     const sentOn = commands
@@ -267,6 +263,13 @@ export class Needs {
       isBetweenGroups: ofSlots('between'),
       lacksRoom,
     };
+  }
+
+  /** A gateway has no group of its own, and uses its home for logins and for scripts without keys. */
+  #isOwn(group: Group, commands: readonly Words[], { node, start, end }: Result): boolean {
+    if (!node.isGateway) return group === node.group;
+    const wasHome = this.#periods.held([`${node.name} at ${group.id}`], start, end);
+    return wasHome && commands.some(goesHome);
   }
 
   #slotsOf(words: Words): (number | 'all')[] {

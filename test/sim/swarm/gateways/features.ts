@@ -47,7 +47,7 @@ async function setUp(run: Run, random: Prng): Promise<void> {
     run.fail('recovery', 'a gateway of a healthy cluster does not open its port');
 }
 
-/** A node may disconnect subscribers whenever it has missed a message. A failover must not cost a gateway one. */
+/** A node may disconnect subscribers that have missed a message. A failover must cost a gateway none. */
 function checkGap(run: Run, name: string, line: string): void {
   const { fleet, availability, conditions, now } = run;
   const node = fleet.at(name);

@@ -64,7 +64,7 @@ export class Gateway extends Node {
     );
   }
 
-  /** The first process of a run must find the cluster from one address. Later ones get all that are current. */
+  /** The first process of a run must find the cluster from one address. Later ones get all current ones. */
   override boot(): void {
     const { fleet, simulation, stirredAt } = this.#run;
     const members = this.#members;
@@ -92,7 +92,7 @@ export class Gateway extends Node {
 
   /**
    * The cluster works, but no member is at an address that the gateway knows, or none can show that it
-   * belongs to a Raft cluster that the gateway knows.
+   * belongs to a Raft cluster that the gateway knows. Or it starts with another cluster's address.
    */
   get isStranded(): boolean {
     const members = this.#members;
@@ -101,7 +101,9 @@ export class Gateway extends Node {
       (this.#seeds.includes(at) || this.#known.has(at)) &&
       (knows(group.clusterId) || group.slots?.state.groups.some(({ cluster }) => knows(cluster)));
     const works = members.some(({ replica }) => replica?.servesReads);
-    return this.machine.running && works && !members.some(isFound);
+    const strangers = this.isServing ? [] : this.#run.fleet.all.filter((node) => node.isForeign);
+    const isMisled = strangers.some(({ at }) => this.#seeds.includes(at));
+    return this.machine.running && (isMisled || (works && !members.some(isFound)));
   }
 
   protected override get startSettings(): Settings {
