@@ -65,6 +65,7 @@ async function readWithin(run: Run, random: Prng, node: Node, tag: string, bound
   const reader = new Connection(run, random, {
     node,
     isStandalone: random.chance(0.5),
+    needsNode: true,
     // The node of another cluster that has taken this address is no reader, and may refuse the command.
     greeting: () => (node.isForeign ? [] : [['READONLY']]),
     client: 'readonly',
