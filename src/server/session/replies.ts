@@ -96,9 +96,9 @@ export class Replies<Client extends Addressee, Pending extends Queued> {
     return this.#queue.length;
   }
 
-  /** Counts the pending commands whose replies are not known yet. */
-  countUnfinished(): number {
-    return this.#queue.countUnfinished();
+  /** Returns the latest command whose reply is not known yet. */
+  lastUnfinished(): Pending | undefined {
+    return this.#queue.lastUnfinished();
   }
 
   get first(): Pending | undefined {

@@ -76,8 +76,10 @@ export class ReplyQueue<T extends Queued> {
     return this.#queue.toArray().filter(isRead);
   }
 
-  countUnfinished(): number {
-    return this.#queue.toArray().filter(({ state }) => state !== REPLY_READY).length;
+  lastUnfinished(): T | undefined {
+    for (let i = this.length - 1; i >= 0; i--)
+      if (this.#queue.at(i).state !== REPLY_READY) return this.#queue.at(i);
+    return undefined;
   }
 
   hasOwnBefore({ order }: T): boolean {

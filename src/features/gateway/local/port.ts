@@ -1,3 +1,4 @@
+import { fail } from '../../../base/assert.ts';
 import { DEFAULT_USER, findUser } from '../../../commands/acl/stored-users.ts';
 import type { Command, LocalCommand, LocalContext } from '../../../commands/command.ts';
 import { arityError, type CommandTable } from '../../../commands/command-table.ts';
@@ -6,12 +7,19 @@ import type { Renames } from '../../../commands/policy/renames.ts';
 import { IS_GATEWAY_TEXT } from '../../../commands/raft/gateway.ts';
 import type { NameAndValue } from '../../../config/config.ts';
 import type { Args } from '../../../resp/args.ts';
-import { EncodedReply, ErrorReply, isError, NO_REPLY, OK, type Reply } from '../../../resp/reply.ts';
+import {
+  EncodedReply,
+  ErrorReply,
+  isError,
+  NO_REPLY,
+  OK,
+  type Reply,
+} from '../../../resp/reply.ts';
 import type { Core } from '../../../server/feature.ts';
 import { LocalServices, ServerContext } from '../../../server/local/context.ts';
 import type { Waits } from '../../../server/local/view.ts';
 import type { CommandContext, PortHandler } from '../../../server/session/port.ts';
-import type { Session } from '../../../server/session/session.ts';
+import type { PendingReply, Session } from '../../../server/session/session.ts';
 import { LeaderEffects } from '../../../server/standalone/leader-effects.ts';
 import { joined, namesOwnClient, OF_GATEWAYS } from '../../../server/standalone/spread-commands.ts';
 import { StandaloneView } from '../../../server/standalone/view.ts';
@@ -57,8 +65,8 @@ export class GatewayPort implements PortHandler {
   readonly #services: LocalServices;
   /** After CLIENT CAPA balsa, CONFIG concerns the gateway itself, as it then concerns only one node. */
   readonly #operators: WeakSet<LocalSession> = new WeakSet();
-  /** By session: how many of its subscription commands the leaders have yet to confirm. */
-  readonly #unconfirmed: WeakMap<LocalSession, number> = new WeakMap();
+  /** The places of the subscription commands that the leaders have yet to confirm. */
+  readonly #placeholders: WeakSet<PendingReply> = new WeakSet();
   /** Stands for the clients of other servers. */
   #absent: Session | null = null;
 
@@ -129,35 +137,30 @@ export class GatewayPort implements PortHandler {
 
   /** The confirmations stay behind a placeholder until no message can be missed any more. */
   #subscribe(command: LocalCommand, context: LocalContext, args: Args): Reply | Deferred {
-    const { confirmations } = (context.session as Session).replies;
+    const { replies } = context.session as Session;
+    const { confirmations } = replies;
     // In a transaction they are collected for the reply of EXEC, which then waits.
     if (confirmations !== null) {
       const reply = command.run(context, args);
       const whole = reply instanceof Deferred ? new EncodedReply(confirmations.view()) : reply;
       return new Postponed((done) => this.#parts.confirmSubscriptions(() => done(whole)));
     }
-    const { session } = context;
-    const count = (step: number): void => {
-      this.#unconfirmed.set(session, (this.#unconfirmed.get(session) ?? 0) + step);
-    };
     const release = context.defer();
+    this.#placeholders.add(replies.lastUnfinished() ?? fail('a deferred reply is queued'));
     const reply = command.run(context, args);
-    count(1);
-    this.#parts.confirmSubscriptions(() => {
-      count(-1);
-      release(reply instanceof Deferred ? NO_REPLY : reply);
-    });
+    this.#parts.confirmSubscriptions(() => release(reply instanceof Deferred ? NO_REPLY : reply));
     return DEFERRED;
   }
 
   /**
    * A subscription begins at once, even while earlier ones wait for a group. Clients such as Celery do not
-   * await the confirmation, and the other groups go on publishing.
+   * await the confirmation, and the other groups go on publishing. Only placeholders can be unfinished before
+   * a placeholder, so it is enough to look at the last one.
    */
   passesEarlier(session: LocalSession, { name }: LocalCommand): boolean {
-    const unconfirmed = this.#unconfirmed.get(session) ?? 0;
-    if (unconfirmed === 0 || !SUBSCRIBES.test(name)) return false;
-    return (session as Session).replies.countUnfinished() === unconfirmed;
+    if (!SUBSCRIBES.test(name)) return false;
+    const last = (session as Session).replies.lastUnfinished();
+    return last !== undefined && this.#placeholders.has(last);
   }
 
   #noteCapabilities(session: Session, args: Args): Reply {
