@@ -128,10 +128,7 @@ async function serve(
     );
   }
   if (settings.gateway === '') await prepareNode(config, world, logger);
-  else {
-    config.supply('dir', toByteString(path.resolve(settings.dir)));
-    findTlsFiles(config, settings.dir);
-  }
+  else prepareGateway(config);
   const exited = (code: number, why?: string): void => {
     if (why !== undefined) reportFailure('EXITED', why);
     tell({ kind: 'ends', code });
@@ -173,6 +170,11 @@ function checkMemory(world: World, logger: Logger): void {
     );
     process.exit(1);
   }
+}
+
+function prepareGateway(config: Config): void {
+  config.supply('dir', toByteString(path.resolve(config.settings.dir)));
+  findTlsFiles(config, config.settings.dir);
 }
 
 async function prepareNode(config: Config, world: World, logger: Logger): Promise<void> {

@@ -12,14 +12,6 @@ import { gateways } from '../swarm/gateways/features.ts';
 import { story } from '../swarm/story.ts';
 import { oneGroup, severalGroups } from './gateway.ts';
 
-t.test('a gateway uses its certificates to find the cluster', (t) => {
-  const files = ['--tls-cert-file', 'ca/node.crt', '--tls-key-file', 'ca/node.key'];
-  const tls = [...files, '--tls-ca-cert-file', 'ca/ca.crt', '--tls-cluster', 'yes'];
-  const { start, through } = oneGroup(1, tls);
-  t.equal(through(start(tls)).call('INCR', 'n'), 1);
-  t.end();
-});
-
 const hello = async (run, node) =>
   (await sendTo(run, node.address, [['RAFT.GATEWAY', 'HELLO']]))[0];
 

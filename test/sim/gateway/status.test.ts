@@ -4,11 +4,14 @@ import { clusterStatus } from '../http/cluster-status.ts';
 import { HTTP, nameOf, Web } from '../http/support.ts';
 import { oneGroup, severalGroups } from './gateway.ts';
 
+/** A gateway reports its clients at most once a second, and an idle one looks about once a second. */
+const REPORTED = 2000;
+
 t.test('every view lists each gateway once, whichever group is its home', async (t) => {
   const { cluster, groups, start, through, pass } = severalGroups(1, [3, 1, 1], HTTP);
   const [quiet, busy] = [start(), start([], groups[1].nodes)];
   for (let i = 0; i < 2; i++) through(busy).call('PING');
-  pass(1500);
+  pass(REPORTED);
   const expected = [
     [nameOf(busy), 'default', 2],
     [nameOf(quiet), 'default', 0],
@@ -57,7 +60,7 @@ t.test('of many gateways, the text shows those with the most clients', async (t)
   const { cluster, groups, start, through, pass } = oneGroup(3);
   const last = Array.from({ length: 12 }, () => start()).at(-1);
   through(last).call('PING');
-  pass(1500);
+  pass(REPORTED);
   const { text } = await clusterStatus(groups, cluster.leader());
   t.match(
     text,
