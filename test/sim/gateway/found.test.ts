@@ -100,3 +100,19 @@ t.test('a subscriber stays connected when the cluster stops being sharded', (t) 
   t.notOk(subscriber.isClosed);
   t.end();
 });
+
+t.test('a subscriber of a gateway whose link was idle gets its messages', (t) => {
+  const { start, through, atLeader, pass } = oneGroup(4);
+  const [subscribers, publisher] = [Array.from({ length: 8 }, () => through(start())), atLeader()];
+  pass(3000);
+  // Each meets another moment between the leader's ticks and those of its gateway.
+  for (const subscriber of subscribers) {
+    subscriber.call('SUBSCRIBE', 'news');
+    pass(37);
+  }
+  pass(500);
+  publisher.call('PUBLISH', 'news', 'x');
+  pass(500);
+  for (const { heard } of subscribers) t.same(heard, [['message', 'news', 'x']]);
+  t.end();
+});

@@ -111,8 +111,11 @@ export class InboundLinks {
     const receive = request.opened?.(link);
     link.onOtherFrame = (frame) => {
       if (frame.type === FRAME_IDLE) this.#beginIdle(inbound);
-      else if (frame.type === FRAME_WATCH) this.#changes.receive(link, frame);
-      else receive?.(frame);
+      else if (frame.type === FRAME_WATCH) {
+        // An idle link loses its watch at the next tick.
+        if (link.isIdle) link.isIdle = false;
+        this.#changes.receive(link, frame);
+      } else receive?.(frame);
     };
     this.#links.set(node, inbound);
     this.#opening.add(inbound);
