@@ -83,6 +83,8 @@ export class Gateway extends Node {
       const leader = fleet.groups.find((group) => group.id === id)?.leader;
       if (failure !== null || !leader || !availability.serves(leader.group, this)) continue;
       const { clusterId, raft, keyspace } = leader.replica;
+      // The link to a group that has been replaced may not have noticed that yet.
+      if (this.#known.size > 0 && !this.#known.has(clusterId)) continue;
       const records = keyspace.slots?.state.groups ?? [];
       const nodes = [...raft.configuration.members, ...records.flatMap((record) => record.nodes)];
       for (const { host, port } of nodes) this.#known.add(`${host}:${port}`);
