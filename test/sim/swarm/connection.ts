@@ -250,7 +250,10 @@ export class Connection {
     };
     this.#usedAt = run.now;
     const sent = [...this.#watches];
+    // The login's own error is judged. What was sent behind it is then rightly refused.
+    const lacksLogin = isGreeting && results[0].error !== '';
     for (const result of results) {
+      if (lacksLogin && result !== results[0] && result.error.startsWith('NOAUTH')) continue;
       const ofCommand = { ...context, earlier: [...sent] };
       judge(run, result, ofCommand);
       if (!isGreeting) tally(run, result, ofCommand);
