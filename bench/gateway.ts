@@ -18,11 +18,12 @@ import { cpuSeconds, residentBytes } from './kit/usage.ts';
  * with fsync: 50 clients, 64-byte values, 100 k keys. Prints the median ratio of their rates, the CPU time
  * per request of all servers, and the p99 of the first round. Then it measures the idle gateway. ROUNDS=n.
  */
-const LOADS: readonly (Benchmark & { readonly name: string })[] = [
+const LOADS: readonly (Benchmark & { readonly name: string; readonly usesLease?: true })[] = [
   { name: 'SET', test: 'set', clients: 50, pipeline: 1, requests: 40_000 },
   { name: 'GET', test: 'get', clients: 50, pipeline: 1, requests: 60_000 },
   { name: 'SET x 16', test: 'set', clients: 50, pipeline: 16, requests: 120_000 },
   { name: 'GET x 16', test: 'get', clients: 50, pipeline: 16, requests: 240_000 },
+  { name: 'GET lease', test: 'get', clients: 50, pipeline: 1, requests: 60_000, usesLease: true },
 ];
 const TITLES = [
   'follower/s',
@@ -34,7 +35,7 @@ const TITLES = [
   'p99 gateway',
 ];
 /** Seconds that the gateway gets to become idle, and for which it is then measured. */
-const [SETTLE, IDLE] = [12, 20];
+const [SETTLE, IDLE] = [12, 60];
 
 const rounds = Number(process.env['ROUNDS'] ?? 5);
 const cluster = await RealCluster.start(3, [OWN_STANDALONE_PORT]);
@@ -54,6 +55,8 @@ try {
   console.log(`${os.cpus().length} cores, Node ${process.version}, medians of ${rounds} rounds`);
   console.log(''.padEnd(10) + TITLES.map((title) => title.padStart(14)).join(''));
   for (const load of LOADS) {
+    for (const node of load.usesLease ? cluster.nodes : [])
+      await node.call('CONFIG', 'SET', 'raft.quorum-reads', 'lease');
     const rows = Array.from({ length: rounds + 1 }, () => {
       const [near = 0, nearCpu = 0, nearP99 = 0] = measure(follower.standalonePort, load);
       const [far = 0, farCpu = 0, farP99 = 0] = measure(port, load);
