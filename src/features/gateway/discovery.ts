@@ -54,10 +54,16 @@ export interface Failure {
 export class Discovery {
   readonly #host: Pick<Core, 'world' | 'settings' | 'touch'>;
   readonly #map: ClusterMap;
+  readonly #isLinked: (group: string) => boolean;
 
-  constructor(host: Pick<Core, 'world' | 'settings' | 'touch'>, map: ClusterMap) {
+  constructor(
+    host: Pick<Core, 'world' | 'settings' | 'touch'>,
+    map: ClusterMap,
+    isLinked: (group: string) => boolean,
+  ) {
     this.#host = host;
     this.#map = map;
+    this.#isLinked = isLinked;
   }
 
   /** Asks the configured and the known addresses, and gives their directories to the map. */
@@ -89,7 +95,9 @@ export class Discovery {
   #takeIn(result: Directory | ErrorReply): Directory | ErrorReply {
     if (isError(result)) return result;
     if (!this.#map.isOfCluster(result)) return OTHER_CLUSTER;
-    this.#map.found(result);
+    // When all leaders are heard again, the late answer of a member that lags must not undo what they told.
+    const { groups } = this.#map;
+    if (groups.length === 0 || !groups.every(this.#isLinked)) this.#map.found(result);
     return result;
   }
 }

@@ -58,7 +58,7 @@ export class Gateway implements GatewayService {
     const map = this.#map;
     const mirror = new Mirror(host, host.node.mirror ?? fail('a gateway has a mirror'));
     this.#host = host;
-    this.#discovery = new Discovery(host, map);
+    this.#discovery = new Discovery(host, map, (group) => this.#leaders.isLinked(group));
     const usersCame = (): void => this.#start?.finish();
     this.#leaders = new Leaders(host, { map, mirror, discovery: this.#discovery, usersCame });
     const { links } = this.#leaders;

@@ -166,6 +166,7 @@ t.test("a gateway neither obeys a node's parameters, nor keeps the cluster's as 
   const [client, operator] = [through(gateway), through(gateway)];
   t.equal(client.call('SET', 'k', 1), 'OK');
   t.match(client.call('CONFIG', 'SET', 'requirepass', 'x'), /ACL SETUSER default resetpass/);
+  t.match(client.call('CONFIG', 'SET', 'daemonize', 'yes'), /can't set immutable config/);
   operator.call('CLIENT', 'CAPA', 'balsa');
   t.match(operator.call('CONFIG', 'SET', 'maxmemory', 1), /it has no effect on a gateway/);
   t.equal(operator.call('CONFIG', 'SET', 'maxclients', 88), 'OK');

@@ -1,5 +1,7 @@
 /** What a gateway needs before its port opens. */
 import t from 'tap';
+import { ClusterMap } from '../../../src/features/gateway/cluster-map.ts';
+import { Discovery } from '../../../src/features/gateway/discovery.ts';
 import { bootGateway, logOf, oneGroup } from './gateway.ts';
 
 function tlsWords(name: string): string[] {
@@ -38,5 +40,27 @@ t.test("a gateway on all addresses takes the cluster's settings, whatever the us
   pass(1000);
   t.equal(gateway.server.settings.slowlogMaxLen, 8, 'they change without a password');
   t.notMatch(logOf(gateway), 'does not hold');
+  t.end();
+});
+
+t.test("a member's answer changes the map only while a leader is missing", (t) => {
+  const { start, pass } = oneGroup(4);
+  const { server } = start();
+  const map = new ClusterMap();
+  let isLinked = false;
+  const search = (): void => {
+    const host = { world: server.world, settings: server.settings, touch: () => {} };
+    new Discovery(host, map, () => isLinked).search(() => {});
+    pass(100);
+  };
+  search();
+  const { home } = map;
+  map.told({ group: home, cluster: map.clusterOf(home), nodes: map.addresses(home).slice(0, 1) });
+  isLinked = true;
+  search();
+  t.equal(map.addresses(home).length, 1);
+  isLinked = false;
+  search();
+  t.equal(map.addresses(home).length, 3);
   t.end();
 });

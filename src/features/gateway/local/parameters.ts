@@ -6,6 +6,7 @@ import { type ErrorReply, isError, MapReply, type Reply } from '../../../resp/re
 import { listIn, textIn } from '../../../resp/reply-parts.ts';
 import { PASSWORD_HINT } from '../../../server/standalone/config-set.ts';
 
+const RUNNING = { initialized: true };
 const OF_GATEWAY = 'it belongs to this gateway. Send it after CLIENT CAPA balsa';
 const OF_NODES = 'it has no effect on a gateway. Send it without CLIENT CAPA balsa, or to a node';
 
@@ -26,6 +27,7 @@ export function withOwnParameters({ node, session }: LocalContext, reply: Reply)
 /** Returns the words of a CONFIG SET for the leader. Tools write back what CONFIG GET gave them. */
 export function withoutOwnParameters(
   { node, session }: LocalContext,
+  config: Config,
   words: readonly string[],
 ): string[] | ErrorReply {
   const kept = words.slice(0, 2);
@@ -34,19 +36,24 @@ export function withoutOwnParameters(
     const [name = '', value] = pair;
     const [own] = isOwnOfGateway(name) ? node.configGet(session, [name]) : [];
     if (own === undefined || value === undefined) kept.push(...pair);
-    else if (own[1] !== value)
-      return setFailed(name, OF_GATEWAY + (/^requirepass$/i.test(name) ? PASSWORD_HINT : ''));
+    else if (own[1] !== value) return ownRefusal(config, name, value);
   }
   return kept;
 }
 
+/** The remedy is named only if it would help. */
+function ownRefusal(config: Config, name: string, value: string): ErrorReply {
+  const changes = config.preview([[name, value]], RUNNING);
+  if (isError(changes)) return changes;
+  return setFailed(name, OF_GATEWAY + (/^requirepass$/i.test(name) ? PASSWORD_HINT : ''));
+}
+
 /** Runs a CONFIG SET for the gateway itself. */
 export function setOnGateway(config: Config, pairs: readonly NameAndValue[]): ErrorReply | null {
-  const state = { initialized: true };
-  const changes = config.preview(pairs, state);
+  const changes = config.preview(pairs, RUNNING);
   if (isError(changes)) return changes;
   const unused = changes.find(
     ([name, text]) => !isUsedByGateway(name) && config.get([name])[0]?.[1] !== text,
   );
-  return unused === undefined ? config.set(pairs, state) : setFailed(unused[0], OF_NODES);
+  return unused === undefined ? config.set(pairs, RUNNING) : setFailed(unused[0], OF_NODES);
 }

@@ -115,7 +115,9 @@ export class GatewayPort implements PortHandler {
     if (name === 'info')
       return new Postponed((done) => info.run(session, command, kept.strings(), done));
     const words =
-      name === 'config|set' ? withoutOwnParameters(context, kept.strings()) : kept.strings();
+      name === 'config|set'
+        ? withoutOwnParameters(context, this.#host.config, kept.strings())
+        : kept.strings();
     if (isError(words)) return words;
     const ask = (done: Done): void => relay.forClient(session, command, words, done);
     if (name === 'config|set' && words.length === 2) return OK;
