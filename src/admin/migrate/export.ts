@@ -270,6 +270,13 @@ function report(tools: AdminTools, job: Job, { bytes, keys }: Written): number {
     return PARTIAL;
   }
   const behind = any('complete', 'no')?.connection.name;
+  // A node that lags shows no transaction under way, although the other groups have their parts of some.
+  if (behind !== undefined && sources.length > 1) {
+    meter.warn(
+      `${behind} no longer leads its group, so the file may hold half of a transaction. Repeat the export`,
+    );
+    return PARTIAL;
+  }
   if (behind !== undefined) {
     tools.error(`balsa-admin: note: ${behind} does not lead, so the latest writes may be missing`);
   }

@@ -332,3 +332,19 @@ t.test('cluster remove keeps a group until a lagging node has heard that it is e
     t.has(await removing, { status: 0 });
   }),
 );
+
+t.test('an export of several groups is partial if one of its nodes no longer leads', (t) =>
+  story(t, { groups: [1, 3] }, async (run, [a, ...others]) => {
+    const statuses = new Set();
+    for (let delay = 0; delay < 40; delay += 4) {
+      const exported = admin(run, ['export', '--from', a.at, '--force', 'dump.rdb']);
+      await run.sleep(delay);
+      const leader = others.find(({ replica }) => replica.isLeader);
+      await run.ask(leader, 'RAFT.TRANSFER_LEADER');
+      const { status, text } = await exported;
+      if (/not lead|no longer leads/.test(text)) statuses.add(status);
+      await run.sleep(1000);
+    }
+    t.same([...statuses], [3]);
+  }),
+);
