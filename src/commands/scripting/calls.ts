@@ -58,11 +58,20 @@ function functionOf(keyspace: Keyspace, { name, call }: FunctionCall): Program |
 
 /** Whether it consists of reads and of scripts with the flag `no-writes`. */
 export function onlyReads(keyspace: Keyspace, command: DataCommand, request: unknown): boolean {
-  return partsOf({ command, request }).every((part) =>
-    part.command.kind === 'read'
-      ? !publishes(part.command)
-      : programOf(keyspace, part)?.flags.isReadOnly === true,
+  return partsOf({ command, request }).every((part) => isRead(keyspace, part));
+}
+
+/** The same for a gateway, which has no scripts or functions. One that is called by its name may be a read. */
+export function mayOnlyRead(keyspace: Keyspace, command: DataCommand, request: unknown): boolean {
+  return partsOf({ command, request }).every(
+    (part) => /^(evalsha|fcall)$/.test(part.command.name) || isRead(keyspace, part),
   );
+}
+
+function isRead(keyspace: Keyspace, part: Invocation): boolean {
+  return part.command.kind === 'read'
+    ? !publishes(part.command)
+    : programOf(keyspace, part)?.flags.isReadOnly === true;
 }
 
 /** Whether it is refused as a whole while memory is short. */

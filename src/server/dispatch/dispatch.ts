@@ -3,7 +3,7 @@ import { NO_INDEX, type UnixMs } from '../../base/ids.ts';
 import type { DataCommand } from '../../commands/command.ts';
 import { arityError, LevelError } from '../../commands/command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
-import { onlyReads } from '../../commands/scripting/calls.ts';
+import { mayOnlyRead, onlyReads } from '../../commands/scripting/calls.ts';
 import { notRun, replyInPause } from '../../commands/two-phase.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
@@ -381,10 +381,13 @@ export class Dispatcher {
   #isPaused(session: Session, task: Task): boolean {
     const { args, sent, internal } = task;
     let { command } = task;
-    const keyspace = this.#host.node.replica?.keyspace;
-    if (command.kind !== 'local' && command.runsOthers === true && keyspace !== undefined) {
+    const { replica, mirror } = this.#host.node;
+    const keyspace = replica?.keyspace ?? mirror;
+    if (command.kind !== 'local' && command.runsOthers === true && keyspace !== null) {
       const request = internal?.request ?? this.#tasks.parse(command, args);
-      if (!isError(request) && onlyReads(keyspace, command, request))
+      // What a gateway cannot judge goes to the leader, which is paused too.
+      const isRead = mirror === null ? onlyReads : mayOnlyRead;
+      if (!isError(request) && isRead(keyspace, command, request))
         command = { ...command, kind: 'read' };
       // This node may not have applied the SCRIPT LOAD that it has just answered.
       else if (this.#holds(session, sent, this.#catchUp.whileBehind(session))) return true;

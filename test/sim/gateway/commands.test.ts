@@ -288,6 +288,36 @@ t.test('a pause holds the clients of all gateways, and any of them ends it', (t)
   t.end();
 });
 
+t.test('a pause of writes lets scripts pass that only read', (t) => {
+  const { start, through, pass } = oneGroup(18);
+  const gateway = start();
+  const [client, writer] = [through(gateway), through(gateway)];
+  const reading = '#!lua flags=no-writes\nreturn ';
+  const hashes = [`${reading}2`, "return redis.call('INCR', 'n')"].map((source) =>
+    client.call('SCRIPT', 'LOAD', source),
+  );
+  client.call('CLIENT', 'PAUSE', 100_000, 'WRITE');
+  writer.send('EVALSHA', hashes[1], 0);
+  t.same([client.call('EVAL', `${reading}1`, 0), client.call('EVALSHA', hashes[0], 0)], [1, 2]);
+  pass(2000);
+  t.same(writer.heard, []);
+  client.call('CLIENT', 'UNPAUSE');
+  t.equal(writer.next(), 1);
+  t.end();
+});
+
+t.test('the slow log has a command once, also one that a leader has run', (t) => {
+  const { start, through } = oneGroup(19);
+  const client = through(start(['--slowlog-log-slower-than', '0']));
+  client.call('SLOWLOG', 'RESET');
+  client.call('SET', 'k', 1);
+  t.same(
+    client.call('SLOWLOG', 'GET').map((entry) => entry[3].join(' ')),
+    ['SET k 1', 'SLOWLOG RESET'],
+  );
+  t.end();
+});
+
 t.test('a transaction refuses a write at once while the cluster has no memory', (t) => {
   const { start, through } = oneGroup(14);
   const client = through(start());

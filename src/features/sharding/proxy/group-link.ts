@@ -163,7 +163,11 @@ export class GroupLink extends Link {
     }
     // A group that has been sharded meanwhile then refuses what it could answer only in part.
     const scope = this.#targets.expectsAllKeys?.() === true ? STANDALONE : 0;
-    this.#observe(observation | scope | outageFlag(pending.session));
+    // A gateway times a local command itself, although a leader runs it.
+    this.#observe(
+      observation | scope | outageFlag(pending.session),
+      pending.command.kind !== 'local',
+    );
     this.#watch.sent(now);
     const request = ++this.#sequence;
     const deadline = Math.max(
@@ -195,9 +199,10 @@ export class GroupLink extends Link {
     this.unanswered.set(request, command);
   }
 
-  #observe(observation: number): void {
+  #observe(observation: number, isTimed: boolean): void {
     const { settings } = this.#host;
-    const slowFrom = settings.raftStandalonePort === 0 ? NEVER_SLOW : slowThreshold(settings);
+    const slowFrom =
+      isTimed && settings.raftStandalonePort !== 0 ? slowThreshold(settings) : NEVER_SLOW;
     if (observation === this.#observation && slowFrom === this.#slowFrom) return;
     this.#observation = observation;
     this.#slowFrom = slowFrom;
