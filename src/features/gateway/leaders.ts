@@ -86,6 +86,13 @@ export class Leaders implements LinkTargets, LinkWatcher {
     return !this.subscribers.isWatching && this.#host.pubsub.tracking.counts().clients === 0;
   }
 
+  /** A group that has just joined refuses the gateway's login until it has the cluster's users. */
+  mayPass(group: string): boolean {
+    const age = this.#host.now() - this.links.linkTo(group).readyAt;
+    const hasJoined = this.#states.size > 0 && !this.#states.has(group);
+    return hasJoined && age < this.#host.settings.raftElectionTimeout;
+  }
+
   expectsAllKeys(): boolean {
     return this.#parts.map.view === null;
   }

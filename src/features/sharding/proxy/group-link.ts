@@ -415,7 +415,8 @@ export class GroupLink extends Link {
   }
 
   #refused(error: ErrorReply): void {
-    const delay = isTransient(error) ? RETRY_DELAY : this.#host.settings.raftElectionTimeout;
+    const mayPass = isTransient(error) || this.#targets.mayPass?.(this.group) === true;
+    const delay = mayPass ? RETRY_DELAY : this.#host.settings.raftElectionTimeout;
     this.renew(error.text, this.#locator.refused(error) ? REDIRECT_DELAY : delay);
   }
 

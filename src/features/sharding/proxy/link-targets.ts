@@ -12,6 +12,8 @@ export interface LinkTargets {
   linkCommand(group: string, origin: readonly string[], isInDoubt: boolean): Words;
   /** Whether a link without commands may be idle, because no client waits for news over it. */
   mayIdle?(): boolean;
+  /** Whether any refusal by that group may end in a moment, so that it is worth asking again at once. */
+  mayPass?(group: string): boolean;
   /** Whether commands are sent in the belief that the group has all keys. */
   expectsAllKeys?(): boolean;
 }
