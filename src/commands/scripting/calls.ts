@@ -61,7 +61,7 @@ export function onlyReads(keyspace: Keyspace, command: DataCommand, request: unk
   return partsOf({ command, request }).every((part) => isRead(keyspace, part));
 }
 
-/** The same for a gateway, which has no scripts or functions. One that is called by its name may be a read. */
+/** The same for a gateway, which has no scripts or functions. One that is called by name may be a read. */
 export function mayOnlyRead(keyspace: Keyspace, command: DataCommand, request: unknown): boolean {
   return partsOf({ command, request }).every(
     (part) => /^(evalsha|fcall)$/.test(part.command.name) || isRead(keyspace, part),
