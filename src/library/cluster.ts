@@ -90,7 +90,7 @@ export class Cluster {
 
   leader(group = 0): Promise<ServerNode> {
     return this.#until('a leader', () => {
-      this.#requireNodes('leader()');
+      this.#refuseOnGateway('leader()');
       const { groups } = this.#plan;
       if (!Number.isInteger(group) || group < 0 || group >= groups)
         throw badArgument(`leader() takes a group from 0 to ${groups - 1}`, group);
@@ -102,7 +102,7 @@ export class Cluster {
   }
 
   async advanceTime(milliseconds: number): Promise<void> {
-    this.#requireNodes('advanceTime()');
+    this.#refuseOnGateway('advanceTime()');
     if (this.#access?.mayAdvanceTime !== true)
       throw new Failure(
         'NOT_ALLOWED',
@@ -137,7 +137,7 @@ export class Cluster {
     });
   }
 
-  #requireNodes(method: string): void {
+  #refuseOnGateway(method: string): void {
     if (this.#plan.isGateway)
       throw new Failure(
         'NOT_ALLOWED',
