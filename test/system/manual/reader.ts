@@ -35,6 +35,7 @@ export class Reader {
   readonly #t: Test;
   readonly #folder = temporaryFolder('manual');
   #firstPort = 0;
+  #gatewayPort = 0;
 
   constructor(t: Test) {
     this.#t = t;
@@ -47,6 +48,7 @@ export class Reader {
   async follow(block: CodeBlock): Promise<void> {
     if (isProgram(block)) return this.#runProgram(block);
     this.#firstPort ||= await freePort(3);
+    this.#gatewayPort ||= await freePort();
     for (const step of shellSteps(block)) {
       const target = OWN_TARGET.exec(step.command)?.[1];
       if (target !== undefined)
@@ -78,6 +80,7 @@ export class Reader {
     const line = command
       .replace('make cluster', 'make --old-file=programs cluster PORT=5001 DIR=/tmp/cluster')
       .replace(/\b[56]00[1-3]\b/g, (port) => String(Number(port) - 5001 + this.#firstPort))
+      .replace('--port 6379 --gateway', `--port ${this.#gatewayPort} --gateway`)
       .replaceAll('/tmp/', `${this.#folder}/`);
     // FAKETTY makes redis-cli format its replies as in a terminal.
     const env = { PATH: process.env['PATH'], FAKETTY: '1' };

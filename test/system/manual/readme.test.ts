@@ -15,7 +15,7 @@ t.test(
     for (const block of blocks.filter((one) => !isProgram(one))) await reader.follow(block);
     t.same(
       reader.terminals.map(({ command }) => command),
-      ['make cluster'],
+      ['make cluster', 'bin/balsa-server --port 6379 --gateway 127.0.0.1:5001'],
     );
   },
 );
