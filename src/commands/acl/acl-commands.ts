@@ -19,6 +19,7 @@ import type { Deferred } from '../local.ts';
 import { aclCat } from './acl-cat.ts';
 import { isUserName } from './acl-file.ts';
 import { DELETE_USERS, SET_USER } from './internal-users.ts';
+import { level5Refusal } from './level-5-rules.ts';
 import type { Denial, Selector } from './selector.ts';
 import { DEFAULT_USER, effectiveRules, findUser, userNames } from './stored-users.ts';
 import { applyTypedRules } from './typed-rules.ts';
@@ -75,6 +76,8 @@ const setUser: LocalCommand = {
         `ERR Error in ACL SETUSER modifier '${typed[changes.at]}': ${changes.reason}`,
       );
     }
+    const refusal = keyspace ? level5Refusal(changes, keyspace.level) : null;
+    if (refusal !== null) return refusal;
     const sent = keyspace?.level === FIRST_LEVEL ? level1Rules(changes, table) : changes;
     return context.internal(argsOf(SET_USER, name, ...sent));
   },

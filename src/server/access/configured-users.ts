@@ -1,8 +1,9 @@
 import { assert } from '../../base/assert.ts';
-import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { FIRST_LEVEL, NEWEST_LEVEL } from '../../base/feature-level.ts';
 import { NO_NODE } from '../../base/ids.ts';
 import { type FileContext, parseAclFile } from '../../commands/acl/acl-file.ts';
 import { FIRST_USERS, REPLACE_USERS, SOURCE_USERS } from '../../commands/acl/internal-users.ts';
+import { level5Refusal, withoutLevel5Rules } from '../../commands/acl/level-5-rules.ts';
 import { hasUsers, rulesOf } from '../../commands/acl/stored-users.ts';
 import { splitRules } from '../../commands/acl/user.ts';
 import {
@@ -31,6 +32,8 @@ export class ConfiguredUsers {
   /** The ACL file that the start has found. */
   #path = '';
   #isCompared = false;
+  /** It has reported its users without some rules. Their later report counts as an edit of the lines. */
+  #owesRules = false;
   /** ACL SAVE wrote the users that are to be reported. */
   isSaved = false;
   /** This process found no log. */
@@ -80,6 +83,8 @@ export class ConfiguredUsers {
           'ACL rules was performed',
       );
     }
+    const refusal = this.#levelRefusal(users);
+    if (refusal !== null) return refusal;
     // What the file held before must not be reported after this.
     if (this.#users !== null) this.#users = users;
     this.isSaved = false;
@@ -97,7 +102,7 @@ export class ConfiguredUsers {
   }
 
   #source(users: Users): UserSource {
-    const start = this.isNewNode ? 'join' : 'restart';
+    const start = this.isNewNode && !this.#owesRules ? 'join' : 'restart';
     const node = this.#host.node.replica?.self ?? NO_NODE;
     return { occasion: this.isSaved ? 'save' : start, node, users };
   }
@@ -106,14 +111,19 @@ export class ConfiguredUsers {
     return this.#host.node.replica?.levels.required === FIRST_LEVEL;
   }
 
+  #levelRefusal(users: Users): ErrorReply | null {
+    const level = this.#host.node.replica?.levels.required ?? NEWEST_LEVEL;
+    return level5Refusal([...users.values()].flatMap(splitRules), level);
+  }
+
+  /** Leaves out the rules that the cluster cannot store yet. They are reported when its level has risen. */
   #forLevel(users: Users): Users {
-    if (!this.#isLevel1) return users;
-    return new Map(
-      [...users].map(([name, text]) => [
-        name,
-        level1Rules(splitRules(text), this.#host.table).join(' '),
-      ]),
-    );
+    if (!this.#isLevel1 && this.#levelRefusal(users) === null) return users;
+    const storable = (text: string): string => {
+      const rules = withoutLevel5Rules(splitRules(text));
+      return (this.#isLevel1 ? level1Rules(rules, this.#host.table) : rules).join(' ');
+    };
+    return new Map([...users].map(([name, text]) => [name, storable(text)]));
   }
 
   #command({ occasion, node, users }: UserSource): Args {
@@ -125,7 +135,7 @@ export class ConfiguredUsers {
   /** The command that `stored` still lacks. Level 1 has one only for a cluster without users. */
   pending(stored: Keyspace): Args | null {
     if (this.#users === null) return null;
-    const source = this.#source(this.#users);
+    const source = this.#source(this.#forLevel(this.#users));
     const isDone = this.#isLevel1
       ? this.#users.size === 0 || hasUsers(stored)
       : isReported(stored, source);
@@ -142,7 +152,8 @@ export class ConfiguredUsers {
   recorded(stored: Keyspace): void {
     if (!this.#isCompared) this.#compare(stored);
     this.#isCompared = true;
-    if (!this.#isLevel1) this.#users = null;
+    if (this.#users !== null && this.#levelRefusal(this.#users) !== null) this.#owesRules = true;
+    else if (!this.#isLevel1) this.#users = null;
   }
 
   #compare(stored: Keyspace): void {

@@ -1,6 +1,8 @@
 /** Commands that a later feature level adds. */
 import t from 'tap';
 import { isForeignName } from '../../../src/commands/acl/foreign-names.ts';
+import { level5Refusal } from '../../../src/commands/acl/level-5-rules.ts';
+import { rulesOf } from '../../../src/commands/acl/stored-users.ts';
 import { wholeTable } from '../../../src/commands/whole-table.ts';
 import { Listener } from '../observing/listener.ts';
 import { pass, scene } from '../scene.ts';
@@ -12,11 +14,31 @@ const NEW = wholeTable()
     return all.filter(({ level = command.level ?? 1 }) => level > 2).map(({ name }) => name);
   });
 
-t.test('nodes of level 2 accept ACL rules about every newer command', async (t) => {
+t.test('nodes of level 2 accept ACL rules about every newer command, or get none', async (t) => {
+  const isStorable = (name) => level5Refusal([`+${name}`], 4) === null;
   t.same(
-    NEW.filter((name) => !isForeignName(name)),
+    NEW.filter((name) => !isForeignName(name) && isStorable(name)),
     [],
   );
+});
+
+t.test('a rule about raft.gateway reaches the log only at level 5', async (t) => {
+  const line = ['--user', 'g', 'on', 'nopass', '+get', '+raft.gateway'];
+  const { cluster, leader } = scene(3, ['--raft.max-feature-level', '4', ...line]);
+  const client = new Listener(cluster, leader);
+  const stored = () => rulesOf(leader.server.node.replica.keyspace, 'g');
+  pass(cluster, 3000);
+  const refusal = { text: /'raft.gateway' needs feature level 5/ };
+  t.match(
+    client.sendRaw('ACL SETUSER u -RAFT.GATEWAY', ['ACL', 'SETUSER', 'u', '(+raft.gateway)']),
+    [refusal, refusal],
+  );
+  t.match(stored(), /\+get$/);
+  for (const node of cluster.nodes)
+    new Listener(cluster, node).send('CONFIG SET raft.max-feature-level 5');
+  pass(cluster, 3000);
+  t.match(stored(), /\+get \+raft.gateway$/);
+  t.match(client.sendRaw('ACL SETUSER u +raft.gateway'), [{ text: 'OK' }]);
 });
 
 for (const level of ['1', '2']) {
